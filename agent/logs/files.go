@@ -14,8 +14,6 @@ import (
 	"time"
 )
 
-const directoryName = "logs"
-
 const (
 	// A run's file is renamed to its older one when it reaches maxFile. The cut file is empty, so that it fits on a full
 	// disk.
@@ -26,7 +24,7 @@ const (
 // directory holds the files of the runs.
 type directory string
 
-func directoryIn(runDir string) directory { return directory(filepath.Join(runDir, directoryName)) }
+func directoryIn(runDir string) directory { return directory(filepath.Join(runDir, "logs")) }
 
 func (d directory) path(id runID, kind string) string {
 	return filepath.Join(string(d), string(id)+kind)

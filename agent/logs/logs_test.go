@@ -103,22 +103,6 @@ func TestCrashWhileLoadingHasItsOwnCause(t *testing.T) {
 	}
 }
 
-func TestLogOutlastsTheStopForARollback(t *testing.T) {
-	run := t.TempDir()
-	dir := filepath.Join(run, "muster")
-	crashIn(t, dir, "index")
-	if err := Preserve(dir, func() error { return os.RemoveAll(dir) }); err != nil {
-		t.Fatal(err)
-	}
-	next := start(t, dir)
-	defer next.Close(nil)
-	got := text(next.read(t, control.LogQuery{Previous: true}))
-	if left, _ := os.ReadDir(run); !strings.HasPrefix(got, "last words|") || !strings.Contains(got, "index out of range") ||
-		len(left) != 1 {
-		t.Errorf("%v: %s", left, got)
-	}
-}
-
 // crashIn runs an agent that dies in this way.
 func crashIn(t *testing.T, dir, how string) {
 	t.Helper()

@@ -65,7 +65,10 @@ func offerBug(t *testing.T, standbys int, gate, version string, gap time.Duratio
 		n := installs(t, c.board, version)
 		if tried += n; n == 0 {
 			c.mustEnd(5, "version "+version+" failed on")
+		} else if log := must(t, c.board, "agent", "logs", "--previous"); !strings.Contains(log, "version="+version) {
+			t.Errorf("board %d has lost the log of the failed version:\n%s", c.board.Index, log)
 		}
+		mustShow(t, c.board, map[string]string{"RuntimeDirectoryPreserve": "restart"})
 	}
 	return tried
 }

@@ -46,9 +46,6 @@ func Begin(runDir, boot, version string, ifBooted Ending) (Run, error) {
 // CatchEarly lets [Peek] describe a run that dies before [Begin]. No other agent may be running.
 func CatchEarly(runDir string) error { return Run{dir: runDir}.catchOutput(earlyFile) }
 
-// Files returns the names of the files in the run directory that say how the last run ended.
-func Files() []string { return []string{recordFile, outputFile, earlyFile} }
-
 // Peek returns how the last run died, and changes nothing. No agent may be running. The ending is None if the run has
 // left no trace of a crash, or if the caller may not read it.
 func Peek(runDir, boot string) Previous {

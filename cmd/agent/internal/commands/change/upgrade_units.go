@@ -37,8 +37,8 @@ func (g *Group) runUpgradeUnit(ctx context.Context, u upgradeUnit) error {
 	defer stop()
 	var run func(context.Context) error
 	if u.guard {
-		run = (&upgrade.Runner{Dir: upgrade.DefaultDir, StateDir: g.Global.StateDir, RunDir: g.Global.RunDir,
-			Agent: g.Client(), Log: g.Stdout, DataEtcd: g.dataEtcd}).Run
+		run = (&upgrade.Runner{Dir: upgrade.DefaultDir, StateDir: g.Global.StateDir, Agent: g.Client(), Log: g.Stdout,
+			DataEtcd: g.dataEtcd}).Run
 	} else {
 		run = (&upgrade.Watcher{Dir: upgrade.DefaultDir, Attempt: u.probation, Agent: g.Client(),
 			StateDir: g.Global.StateDir, RunDir: g.Global.RunDir, Log: g.Stdout}).Run

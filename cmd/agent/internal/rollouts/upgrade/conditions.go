@@ -25,6 +25,9 @@ func digestOf(boot []byte, patterns ...string) string {
 	for _, pattern := range patterns {
 		paths, _ := filepath.Glob(pattern)
 		for _, path := range paths {
+			if path == keepLogFile {
+				continue // the rollback itself has made it
+			}
 			info, err := os.Stat(path)
 			if fmt.Fprintln(sum, path, err); err == nil {
 				s := info.Sys().(*syscall.Stat_t)

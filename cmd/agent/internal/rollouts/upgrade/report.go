@@ -7,20 +7,16 @@ import (
 	"os"
 	"syscall"
 
-	"muster/agent/logs"
 	"muster/agent/statedir"
 )
 
 // report writes the failure into the journal of an agent that does not answer. The old agent then spreads it from its
 // first moment, even if its version takes no report outside a trial. Installing the old package starts the service.
 func (r *Runner) report(ctx context.Context, n Note) error {
-	// The log says why the version has failed, and the owner may have no login to read the journal.
-	if err := logs.Preserve(r.RunDir, func() error {
-		// An agent that hangs would hold up its stop for over a minute.
-		_, _ = output(ctx, "systemctl", "kill", "--signal=KILL", "muster.service")
-		_, err := output(ctx, "systemctl", "stop", "muster.service")
-		return err
-	}); err != nil {
+	r.keepLog(ctx)
+	// An agent that hangs would hold up its stop for over a minute.
+	_, _ = output(ctx, "systemctl", "kill", "--signal=KILL", "muster.service")
+	if _, err := output(ctx, "systemctl", "stop", "muster.service"); err != nil {
 		return err
 	}
 	host, _ := os.Hostname()

@@ -20,7 +20,6 @@ const rehearseTimeout = 15 * time.Minute
 type Runner struct {
 	Dir      Dir
 	StateDir string
-	RunDir   string
 	Agent    *control.Client
 	Log      io.Writer
 	// DataEtcd returns the minor version of etcd that the stopped member's data needs; 0 without data.
@@ -146,6 +145,7 @@ func (a action) failure() string {
 
 // inspect stops the service first: a running etcd locks its database, and could convert it after the look.
 func (r *Runner) inspect(ctx context.Context, oldEtcd int) error {
+	r.keepLog(ctx)
 	if err := systemd.Stop(ctx); err != nil {
 		return err
 	}

@@ -143,6 +143,9 @@ func (d Dir) placeProgram(ctx context.Context, program, to string) error {
 
 // uninstall removes the link first, so that no boot starts half a helper.
 func (d Dir) uninstall(ctx context.Context, h helper) error {
+	if h == guardHelper {
+		stopKeepingLog()
+	}
 	err := errors.Join(durable.Remove(h.link()), durable.Remove(h.file()), durable.Remove(d.path(string(h))))
 	return errors.Join(err, run(ctx, nil, "systemctl", "daemon-reload"))
 }
