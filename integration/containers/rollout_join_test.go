@@ -79,12 +79,16 @@ func TestRolloutJoinFixedKeys(t *testing.T) {
 	}
 }
 
+// enableAuthByHand gives the cluster an access control that Muster does not suspend when TLS is turned off.
+const enableAuthByHand = "agent access off && agent etcdctl auth enable"
+
 // TestRolloutJoinWithoutTLSByMistake turns TLS off board by board, although access control needs it, and on again.
 func TestRolloutJoinWithoutTLSByMistake(t *testing.T) {
 	testtier.Long(t)
 	t.Parallel()
 	all := rebootFleet(t, 5, 3, "").Boards()
 	before := awaitPlaces(t, "founded", 3, all...)
+	must(t, all[0], "sh", "-c", enableAuthByHand)
 	must(t, all[0], "agent", "etcdctl", "put", "before", "1")
 	// One voter comes last, when the other two have a quorum without TLS and cannot grant it the restart lock.
 	var voters, standbys []int
@@ -119,6 +123,7 @@ func TestRolloutJoinWithoutTLSStopsHalfway(t *testing.T) {
 	t.Parallel()
 	all := rebootFleet(t, 5, 3, "").Boards()
 	before := awaitPlaces(t, "founded", 3, all...)
+	must(t, all[0], "sh", "-c", enableAuthByHand)
 	plain := boardsInRole(t, all, "voter")[:2]
 	var ids, names []string
 	for _, b := range plain {
