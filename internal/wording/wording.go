@@ -160,5 +160,10 @@ func (r Reader) inline(step problem.Step) string {
 	if at < 0 || step.Command == "" {
 		return step.Text
 	}
-	return step.Text[:at] + r.command(step) + step.Text[at+len(step.Command):]
+	command, after := r.command(step), step.Text[at+len(step.Command):]
+	// A command that names its board is typed on the laptop.
+	if rest, there := strings.CutPrefix(after, "` on that board"); there && strings.Contains(command, " --board ") {
+		after = "`" + rest
+	}
+	return step.Text[:at] + command + after
 }

@@ -77,6 +77,8 @@ func TestLines(t *testing.T) {
 		{problem.Hint("[there] `agent eject`").At("9"), []Line{{"`ssh -t BOARD sudo agent eject` (needs a login on BOARD)", ""}}},
 		{problem.Hint("[there] `agent eject`").At("1", "2"),
 			[]Line{{"`ssh -t BOARD sudo agent eject` (needs a login on pi-1 and pi-2)", ""}}},
+		{problem.Hint("[there] run `agent logs` on that board to see why").At("2"),
+			[]Line{{"run `agent logs --profile lab.yaml --board pi-2` to see why", ""}}},
 		{problem.Hint("`agent forget {NAME}`", "'this board'"), []Line{{"`agent forget --profile lab.yaml 'this board'`", ""}}},
 		{problem.Note("`agent yield` \x1b"), []Line{{"`agent yield` \\x1b", ""}}},
 	} {
