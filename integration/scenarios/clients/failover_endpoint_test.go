@@ -28,6 +28,7 @@ func TestFailover_EachKindOfCallAtTheLocalEndpoint(t *testing.T) {
 	// All calls must begin before the survivors miss their leader, also on a busy machine.
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, AutoTiming: true,
 		Etcd: []string{"heartbeat: 100ms", "election: 3s"}})
+	f.Must(c.Leader, "agent", "access", "off") // otherwise the JSON gateway refuses the boards' certificates
 	ctx, cancel := context.WithTimeout(t.Context(), 2*fleet.Patience)
 	defer cancel()
 	type call struct {

@@ -83,8 +83,8 @@ func TestDamaged_RescuedDataOnAnOfflineBoard(t *testing.T) {
 	r.StopAgent(r.standby)
 	r.Start(r.standby)
 	powerOn := "power on " + r.voter.Hostname + " if it still works"
-	r.AwaitAnswer(r.standby, "recover --check", 5, powerOn)
-	r.AwaitAnswer(r.standby, "recover --yes --gone "+r.voter.Hostname, 5, "snapshot 0001-3 on "+r.voter.Hostname)
+	r.AwaitAnswer(r.standby, "recover --check", 5, r.voter.Hostname+" may have newer data", "power on every board")
+	r.AwaitAnswer(r.standby, "recover --yes --gone "+r.voter.Hostname, 5, "snapshot 0001-3 on "+r.voter.Hostname, powerOn)
 	r.AwaitAnswer(r.standby, "recover --check --from "+r.older+" --gone "+r.voter.Hostname, 0,
 		"Warning: newer data exists", powerOn)
 
