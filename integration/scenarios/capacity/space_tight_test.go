@@ -195,8 +195,8 @@ func TestSpaceTight_SlowSnapshot(t *testing.T) {
 		put(f.LocalClient(c.Leader), n, n+1) // each client has a share of its own
 	}
 	// Small records end the copying of pages with large ones. The first writes bring the last compactions, and the long
-	// pause passes without one.
-	putSmallKeys(f, client, 256)
+	// pause passes without one. The first client may have used up its share for writes as large as these transactions.
+	putSmallKeys(f, f.LocalClient(c.Leader), 256)
 	for _, pause := range []time.Duration{1, 1, 1, 6, 6, 62, 0} {
 		time.Sleep(pause * time.Second)
 		if _, err := client.Put(t.Context(), "modest", ""); err != nil {
