@@ -213,7 +213,7 @@ func TestDiskOlder_AllVotersByTheHint(t *testing.T) {
 	for _, b := range c.Voters {
 		f.Must(b, "agent", "yield", "--yes")
 	}
-	f.Await("how to recover", c.Voters, outside.Advises("agent recover --from SNAPSHOT"))
+	f.Await("how to recover", c.Voters, outside.Advises("agent recover --from "+snapshot))
 	f.Insist(keeper, "agent recover --yes --from "+snapshot)
 	f.AwaitRoles("all are back", f.Boards(), outside.Settled(3, 1))
 	f.MustHold(voter, "early", "kept")

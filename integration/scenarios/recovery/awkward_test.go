@@ -60,10 +60,10 @@ func TestOperationsFromAwkwardStates(t *testing.T) {
 			}
 			run(restore, 0)
 			r.MustHold(asked, "app/key", "kept")
-			if name == "a read-only disk" {
-				run("cert revoke web", 1, r.Followers[1].Hostname, "run this command again")
-				r.Followers[1].PowerCut() // the next boot repairs its file system
-				r.Return(r.Followers[1])
+			if silent := map[string]*boards.Board{"a missing voter": r.Leader, "a read-only disk": r.Followers[1]}[name]; silent != nil {
+				run("cert revoke web", 1, silent.Hostname, "run this command again")
+				silent.PowerCut() // the next boot repairs its file system
+				r.Return(silent)
 				r.Await("the voter is back", r.Voters, outside.Whole(3, 0))
 			}
 			run("cert revoke web", 0)
