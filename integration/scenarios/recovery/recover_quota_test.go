@@ -11,7 +11,8 @@ import (
 	"muster/internal/testtier"
 )
 
-// oversized is a fleet that holds 20 MB, with its profile at a quota of 16 MiB.
+// oversized is a fleet that holds 20 MB, with its profile at a quota of 16 MiB. Its file is etcd's own snapshot, which
+// does not bring the larger quota back.
 func oversized(t *testing.T, n, voters int) *rollout.Rig {
 	r := rollout.New(t, n, func(p *fleet.Profile) { p.Voters, p.Quota = voters, "128MiB" })
 	client := r.LocalClient(r.Leader)
@@ -22,7 +23,7 @@ func oversized(t *testing.T, n, voters int) *rollout.Rig {
 		}
 	}
 	r.Etcdctl(r.Leader, "put", "old", "kept")
-	r.Must(r.Leader, "agent", "snapshot", "save", ownersFile)
+	r.Etcdctl(r.Leader, "snapshot", "save", ownersFile)
 	r.Profile.Quota = "16MiB"
 	return r
 }
@@ -51,6 +52,15 @@ func TestRecover_QuotaTooSmall(t *testing.T) {
 		}
 		r.Await("raised", r.Boards(), outside.Settled(1, 1))
 		r.Expect(r.Leader, 0, nil, "recover", "--from", ownersFile, "--yes")
+		mustWork(r)
+	})
+	t.Run("from a file with the fleet's settings", func(t *testing.T) {
+		r := oversized(t, 1, 1)
+		r.Must(r.Leader, "sh", "-c", "rm "+ownersFile+" && agent snapshot save "+ownersFile)
+		r.StartOver()
+		r.Join(r.Profile.YAML(), r.Leader)
+		r.Await("founded", r.Boards(), outside.Settled(1, 0))
+		r.Expect(r.Leader, 0, []string{"etcd.quota", "128MiB"}, "recover", "--from", ownersFile, "--yes")
 		mustWork(r)
 	})
 	t.Run("beside the profile", func(t *testing.T) {
