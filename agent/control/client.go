@@ -36,6 +36,7 @@ func (deniedError) Unwrap() []error { return []error{ErrNoAgent, fs.ErrPermissio
 type Client struct {
 	socket string // "" if the agent is on another machine
 	http   *http.Client
+	logIn  func(context.Context) error // may be nil
 }
 
 // ErrRefused means that the agent has refused a request, for example because it would cost the quorum or lose data.
@@ -168,8 +169,8 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 	if err != nil {
 		return nil, fmt.Errorf("cannot build the request %s to the agent: %w", path, err)
 	}
-	if t, ok := c.http.Transport.(loggingIn); ok {
-		_ = t.LogIn(ctx) // the request then reports a failure
+	if c.logIn != nil {
+		_ = c.logIn(ctx) // the request then reports a failure
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {

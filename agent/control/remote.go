@@ -55,9 +55,12 @@ func NewRemoteClient(transport http.RoundTripper) *Client {
 	return &Client{http: &http.Client{Transport: transport, Timeout: 90 * time.Second}}
 }
 
-// loggingIn is a transport that may have to ask its user for a password. The client's timeout begins after that.
-type loggingIn interface {
-	LogIn(ctx context.Context) error
+// NewLoginClient is NewRemoteClient for a transport that needs a login. logIn is called before each request, and may
+// ask for a password, so the request's timeout begins only afterwards.
+func NewLoginClient(transport http.RoundTripper, logIn func(context.Context) error) *Client {
+	c := NewRemoteClient(transport)
+	c.logIn = logIn
+	return c
 }
 
 // BoardHeader is the header in which the transport of a remote client names the board that sent a response.

@@ -44,7 +44,8 @@ func (p prompting) RoundTrip(req *http.Request) (*http.Response, error) {
 
 func TestTimeoutBeginsAfterTheLogin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		if _, err := NewRemoteClient(prompting{time.Now().Add(5 * time.Minute)}).Status(t.Context()); err != nil {
+		ssh := prompting{time.Now().Add(5 * time.Minute)}
+		if _, err := NewLoginClient(ssh, ssh.LogIn).Status(t.Context()); err != nil {
 			t.Error(err)
 		}
 	})
