@@ -87,17 +87,19 @@ func eraUnopened(s State) bool {
 	})
 }
 
-// deferToHolder prevents a fork when a majority lacks committed entries and a member that has them is on. The lagging
-// members could elect each other, so fewer than a majority of them start until that member leads.
+// deferToHolder prevents a fork when a majority lacks entries that may have been acknowledged, and a member that has
+// them is on. The lagging members could elect each other, so fewer than a majority of them start until that member leads.
 func deferToHolder(s State, row Row) (Action, bool) {
 	same, _, _ := byHistory(s)
 	if len(same) == 0 || quorumWithoutMe(s) || slices.ContainsFunc(same, serves) {
 		return Action{}, false
 	}
+	members := knownMembers(s)
 	holder := slices.MaxFunc(same, func(a, b logHolder) int {
-		return cmp.Compare(a.history.Commit.Index, b.history.Commit.Index)
+		x, y := a.protects(s, members), b.protects(s, members)
+		return cmp.Or(cmp.Compare(x.Term, y.Term), cmp.Compare(x.Index, y.Index))
 	})
-	top, members, ahead := holder.history.Commit, knownMembers(s), 0
+	top, ahead := holder.protects(s, members), 0
 	for _, h := range same {
 		if m := findMember(members, h.Member); m != nil && !m.Learner && top.Newer(h.history.Last) &&
 			(h.runs() || h.Member < s.Disk.Member && StandingOf(h.Peer) != Wrong) {
@@ -109,9 +111,23 @@ func deferToHolder(s State, row Row) (Action, bool) {
 		return Action{}, false
 	}
 	return Action{Do: Wait, Row: row, WaitsFor: []string{holder.Name}, Again: recheckInterval,
-		Why: fmt.Sprintf("%s has committed entries (up to term/index %s) that most voters are missing. To protect "+
+		Why: fmt.Sprintf("%s has writes (up to term/index %s) that most voters are missing. To protect "+
 			"them, this board waits to start etcd until %[1]s is the leader", holder.Name, top)}.
 		advise(problem.LogLongerElsewhere.Remedy(holder.Name).At(holder.ID)), true
+}
+
+// protects returns the last entry of h's log that is worth waiting for. That includes writes which are not known to be
+// committed: a follower may have confirmed them, and its disk may have dropped them in the same power cut. But any power
+// cut under load leaves such writes, so they count only if h can win the election at once.
+func (h logHolder) protects(s State, members []Member) LogPosition {
+	unsure, commit := h.history.Unsure, h.history.Commit
+	if m := findMember(members, h.Member); m == nil || m.Learner || StandingOf(h.Peer) == Wrong {
+		return commit
+	}
+	if !unsure.Newer(commit) || Era(unsure.Term) != Era(s.Disk.Log.Term) {
+		return commit
+	}
+	return unsure
 }
 
 // forkedRunning stops a leaderless member whose history the others do not share. It would keep winning or disrupting

@@ -39,6 +39,11 @@ func forkRows() []row {
 	lagBehindB := func(s *State) {
 		s.WitnessAnswers[0], s.WitnessAnswers[1] = logAt("b", in(0, 310)), logAt("c", in(0, 300))
 	}
+	unsureOnB := func(s *State) {
+		s.WitnessAnswers[0], s.WitnessAnswers[1] = logAt("b", in(0, 300)), logAt("c", in(0, 300))
+		b := s.WitnessAnswers[0].History
+		b.Last, b.Unsure = in(0, 301), in(0, 301)
+	}
 	required := func(s *State) {
 		s.Want.WitnessRequired, s.Inquiring = true, t0.Add(-time.Hour)
 		s.WitnessAnswers = []WitnessAnswer{remembers("b", LogPosition{5, 200}, memberID("a")),
@@ -74,7 +79,14 @@ func forkRows() []row {
 			func(s *State) {
 				s.Disk.Log, s.WitnessAnswers[0], s.WitnessAnswers[1] = in(5, 300), logAt("b", in(0, 300)), logAt("c", in(0, 300))
 			}), Start, "is using the data on its disk"},
-		{"restart a majority that lags lets the holder lead", returning, lagBehindB, Wait, "b has committed entries"},
+		{"restart a majority that lags lets the holder lead", returning, lagBehindB, Wait, "b has writes"},
+		{"restart also for writes that may not be committed", returning, unsureOnB, Wait, "up to term/index 2/301"},
+		{"restart but not if their holder cannot start", returning, both(unsureOnB, func(s *State) {
+			s.peer("b").Role, s.peer("b").State = "none", DiskReadOnly
+		}), Start, ""},
+		{"restart or if a later leader has overtaken them", returning, both(unsureOnB, func(s *State) {
+			s.Disk.Log.Term, s.Disk.History.Last.Term = 3, 3
+		}), Start, ""},
 		{"restart but one of it starts", returning,
 			both(lagBehindB, func(s *State) { s.WitnessAnswers[1] = logAt("c", in(0, 310)) }),
 			Start, ""},
