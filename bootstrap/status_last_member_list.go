@@ -44,7 +44,7 @@ func reportedMembers(s State) (members []Member, current bool) {
 	switch {
 	case s.Cluster.known(s.Now):
 		return withPromotions(s, s.Cluster.Members), true
-	case len(s.Cluster.Members) > 0 && s.Cluster.ID == ownCluster(s):
+	case len(s.Cluster.Members) > 0 && s.Cluster.ID == ownCluster(s) && !storedListIsNewer(s):
 		members, current = s.Cluster.Members, true
 	default:
 		members = membersOnDisk(s)
@@ -55,6 +55,15 @@ func reportedMembers(s State) (members []Member, current bool) {
 		return nil, false
 	}
 	return withPromotions(s, members), current
+}
+
+// storedListIsNewer reports whether this board's member has applied a promotion since the list was last read from a
+// quorum. The voter that the learner replaces may have been removed since then too.
+func storedListIsNewer(s State) bool {
+	return slices.ContainsFunc(s.Cluster.Members, func(m Member) bool {
+		stored := findMember(s.Disk.Members, m.ID)
+		return m.Learner && stored != nil && !stored.Learner
+	})
 }
 
 // withPromotions corrects a list that was read shortly before a learner became a voter. A voter never becomes a learner

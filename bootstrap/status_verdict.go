@@ -279,5 +279,7 @@ func beingFounded(s State) bool {
 		(founds(s.Row) || slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && founds(p.State) }))
 }
 
-// outOfFleet reports whether this board has left or was expelled, and so cannot judge the cluster.
-func outOfFleet(s State) bool { return s.Disk.Intent.Do == IntentLeft || s.Secret.Left }
+// outOfFleet reports whether this board has left, was expelled or has lost its profile, and so cannot judge the cluster.
+func outOfFleet(s State) bool {
+	return s.Disk.Intent.Do == IntentLeft || s.Secret.Left || s.Row == NoProfile
+}

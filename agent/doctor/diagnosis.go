@@ -50,7 +50,7 @@ func Diagnose(o Observations) Diagnosis {
 	if !f.askerIsolated(known) { // an isolated board has only the warnings from before it was cut off
 		all = withShared(f, running(r), d.Outage, all)
 	}
-	all = slices.Concat(all, capacity(r, all), fewVoters(f, all), closedPorts(f, o, all))
+	all = slices.Concat(all, capacity(r, all), fewVoters(f, d.Outage, all), closedPorts(f, o, all))
 	// "None is broken" would contradict a broken finding.
 	if atWork && asked && !slices.ContainsFunc(all, isBroken) {
 		all = slices.Insert(all, 0, FindingAt(nil, problem.Boards.Fine(working(r))))

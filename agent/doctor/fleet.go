@@ -61,6 +61,10 @@ func (b *board) in(states ...string) bool {
 	return b.report != nil && slices.Contains(states, b.report.State)
 }
 
+// mayBeCopy reports whether the board's disk may be a copy of another board's. Its report then says nothing about the
+// original, which has the same ID.
+func (b *board) mayBeCopy() bool { return b.in("clone", "twin") }
+
 // fleet is the reports, by board.
 type fleet struct {
 	boards []*board

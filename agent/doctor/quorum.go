@@ -122,7 +122,7 @@ func (f fleet) askerLacksQuorum() bool {
 // mayWorkElsewhere reports whether the voters that did not answer could be a quorum. They may be off, or out of reach.
 func (f fleet) mayWorkElsewhere() bool {
 	heard := f.where(func(b *board) bool {
-		return b.Voter && (b.answered() || b.call != nil) && !b.in("clone", "twin") // a copy does not speak for its original
+		return b.Voter && (b.answered() || b.call != nil) && !b.mayBeCopy()
 	})
 	return f.unlisted || bootstrap.MayBeQuorum(f.voters-len(heard), f.voters)
 }
@@ -183,9 +183,10 @@ func (f fleet) lostQuorum(all causes) bool {
 	return f.tooFew(all) && f.asker.connectivity != nil && !f.anyMemberUntested(all)
 }
 
-// anyMemberUntested reports whether a voter that counts as out may still vote: it answered, and its etcd runs.
+// anyMemberUntested reports whether a voter that counts as out may still vote. Either it answered and its etcd
+// runs, or only a copy of it answered.
 func (f fleet) anyMemberUntested(all causes) bool {
 	return slices.ContainsFunc(f.boards, func(b *board) bool {
-		return all.takeOut(b) && b.report != nil && b.report.Role == "voter"
+		return all.takeOut(b) && b.report != nil && (b.report.Role == "voter" || b.Voter && b.mayBeCopy())
 	})
 }

@@ -12,8 +12,12 @@ import (
 )
 
 // fewVoters reports a margin below the wanted one, unless a broken finding accounts for it.
-func fewVoters(f fleet, found []Finding) []Finding {
-	if f.asker == nil || slices.ContainsFunc(found, isBroken) || f.status != nil && (!f.status.Cluster.Founded || f.unasked && f.unlisted) {
+func fewVoters(f fleet, outage *control.Outage, found []Finding) []Finding {
+	if f.asker == nil || f.status != nil && (!f.status.Cluster.Founded || f.unasked && f.unlisted) {
+		return nil
+	}
+	// A finding that blames no board, such as a late backup, must not hide a voter that is down.
+	if slices.ContainsFunc(found, func(x Finding) bool { return isBroken(x) && (outage != nil || len(x.Boards) > 0) }) {
 		return nil
 	}
 	down := slices.DeleteFunc(slices.Clone(cmp.Or(f.status, &control.Status{}).Margin.Down), func(name string) bool {
@@ -25,7 +29,7 @@ func fewVoters(f fleet, found []Finding) []Finding {
 	}
 	wanted, _ := strconv.Atoi(f.asker.report.Settings["voters"]) // 0 without a profile
 	working := len(f.where(f.mayVote))
-	if working >= wanted {
+	if working >= wanted || slices.ContainsFunc(found, isBroken) {
 		return nil
 	}
 	return []Finding{FindingAt(nil, problem.FewVoters.Found(

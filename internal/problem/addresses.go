@@ -27,8 +27,8 @@ var (
 	// Gossip takes seconds to miss a board whose address has passed on.
 	PerhapsPassedOn = cause("address/perhaps-passed-on", "check again in a minute. If {BOARD} is powered off or was "+
 		"re-flashed, its address was just reassigned and there is no conflict").graded(Unknown)
-	AddressPassedOn = cause("gone/address-passed-on", "[if] if {BOARD} is still running or will come back, give it a "+
-		"different IP address")
+	AddressPassedOn = cause("gone/address-passed-on", "[if network] if {BOARD} is still running or will come back, "+
+		"give it a different IP address")
 	ForgetFormer = cause("gone/forget-former",
 		"[if] if the board was re-flashed or is permanently lost, remove its old name from the fleet with `agent "+
 			"forget {BOARD}`").graded(Weak)
