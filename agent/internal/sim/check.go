@@ -128,7 +128,7 @@ func (w *World) founded(cluster string) {
 // checkChange holds a change of the membership against rule 4, at the instant at
 // which it is committed.
 func (w *World) checkChange(l *server, before list, e entry) {
-	if w.byHand {
+	if e.byHand {
 		return
 	}
 	after := w.fabric.pastOf(l.dir.cluster).list

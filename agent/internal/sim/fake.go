@@ -114,6 +114,8 @@ type server struct {
 
 // fabric is a network and all etcd servers on it.
 type fabric struct {
+	byHand bool // a person is changing the membership
+
 	now     func() time.Duration
 	link    func(from, to string) bool // whether packets travel between two hosts
 	here    func(*server) bool         // whether its machine still has the address at which it listens

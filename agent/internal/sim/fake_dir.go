@@ -50,6 +50,7 @@ type entry struct {
 	lease  string
 	ttl    time.Duration
 	board  int
+	byHand bool // a person has proposed it
 }
 
 // apply returns the list after an entry.

@@ -15,6 +15,7 @@ func (f *fabric) propose(s *server, e entry) error {
 		return err
 	}
 	e.term = l.dir.term
+	e.byHand = f.byHand
 	l.dir.log = append(l.dir.log, e)
 	f.settle()
 	if l.applied < len(l.dir.log) {

@@ -283,9 +283,9 @@ func (w *World) injectBoard(b *board, f Fault) {
 		w.after(f.For, func() { b.slow = 1 })
 	case RemoveByHand:
 		if lead := w.leader(); lead != nil && b.disk.dir != nil {
-			w.byHand = true
+			w.fabric.byHand = true
 			_ = w.fabric.remove(lead, b.disk.dir.member)
-			w.byHand = false
+			w.fabric.byHand = false
 		}
 	}
 }

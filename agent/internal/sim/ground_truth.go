@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/rollout"
 )
 
 const (
@@ -95,11 +96,16 @@ func (w *World) chronicleNow() {
 }
 
 // requestTime allows a board the whole timeout for its change in a rollout, after which the others report a halt.
+// A package's guard also waits for the time of the health check before it gives up.
 func (w *World) requestTime() time.Duration {
-	if r := w.rolling; r != nil && r.gate.Timeout > requestTime {
-		return r.gate.Timeout + requestTime
+	r := w.rolling
+	if r == nil || r.gate.Timeout <= requestTime {
+		return requestTime
 	}
-	return requestTime
+	if r.change.Kind == rollout.Package {
+		return r.gate.Timeout + r.gate.Of(rollout.Package).HealthyFor + requestTime
+	}
+	return r.gate.Timeout + requestTime
 }
 
 // lately reports whether something was so of a cluster at any moment of the last timeToKnow.

@@ -52,6 +52,9 @@ func (a *agent) watchNow() {
 				a.ledBy = s.leader.id
 			}
 			news = was != [3]bool{a.leads, a.leader, a.learner}
+			if news && !a.leader {
+				a.w.chronicleNow() // an election can begin and end between two of the regular records
+			}
 		}
 		a.readHashes()
 		l, id, err := a.readList()

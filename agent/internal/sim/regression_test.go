@@ -41,6 +41,59 @@ var replays = []struct {
 			{At: 106665 * time.Millisecond, Kind: Wipe, For: time.Second},
 			{At: 53377 * time.Millisecond, Kind: PreferHere, Board: 3},
 		}}},
+	{"doctor runs on a copy of the only voter, beside the original",
+		Scenario{Seed: 2261251675, Boards: 2, Voters: 1, Weak: true, Faults: []Fault{
+			{At: 21497 * time.Millisecond, Kind: Clone, Board: 1, For: 29 * time.Second},
+		}}},
+	{"a board dies with the rollout lock during an upgrade with the default times",
+		Scenario{Seed: 137471647, Boards: 7, Voters: 3, Faults: []Fault{
+			{At: 40 * time.Second, Kind: RollPackage, For: defaultTimeout},
+			{At: 46 * time.Second, Kind: Dead, Board: 1},
+		}}},
+	{"a package fails elsewhere just as a board is granted the rollout lock",
+		Scenario{Seed: 137471610, Boards: 5, Voters: 3, Faults: []Fault{
+			{At: 30 * time.Second, Kind: RollPackage, N: 6, For: 75 * time.Second},
+			{At: 30 * time.Second, Kind: Trigger, Other: 1, N: 2, For: 23 * time.Second},
+			{At: 138 * time.Second, Kind: Mains, Board: 4, For: 44 * time.Second},
+		}}},
+	{"the quorum is lost just after a seat has moved, and the new voter loses its data",
+		Scenario{Seed: 2261254480, Boards: 4, Voters: 3, Faults: []Fault{
+			{At: 106712 * time.Millisecond, Kind: Recover, Board: 2, N: 1, For: 29 * time.Second},
+			{At: 38589 * time.Millisecond, Kind: Prefer, N: 1},
+		}}},
+	{"a voter that returns from a partition causes an election of less than a second",
+		Scenario{Seed: 2261254920, Boards: 5, Voters: 3, Faults: []Fault{
+			{At: 8 * time.Second, Kind: Unsure, Board: 3, For: 28 * time.Second},
+			{At: 11072 * time.Millisecond, Kind: Part, Board: 3, For: 25 * time.Second},
+			{At: 65487 * time.Millisecond, Kind: PreferHere, Board: 3},
+		}}},
+	{"the profiles differ, and a voter is down that the asked board has never met",
+		Scenario{Seed: 2261255153, Boards: 3, Voters: 3, Trouble: Trouble{StopAgents, 4, 7, false}, Faults: []Fault{
+			{At: 29036 * time.Millisecond, Kind: PreferHere, Board: 1},
+		}}},
+	{"a removal by hand commits only after a partition",
+		Scenario{Seed: 2261255731, Boards: 4, Voters: 3, Faults: []Fault{
+			{At: 8 * time.Second, Kind: Restart, Board: 1, N: 1},
+			{At: 8 * time.Second, Kind: KillAtStep, Board: 1, N: 2, For: 2 * time.Second},
+			{At: 16964 * time.Millisecond, Kind: PartOneWay, Board: 1, For: 3 * time.Second},
+			{At: 17152 * time.Millisecond, Kind: RemoveByHand, Board: 1},
+		}}},
+	{"a standby of a cluster that has given way loses its profile",
+		Scenario{Seed: 2261256183, Boards: 3, Voters: 1, Profile: 1, TwoClusters: true, Unwritten: true, Faults: []Fault{
+			{At: 18175 * time.Millisecond, Kind: Bare, Board: 2, For: 12 * time.Second},
+		}}},
+	{"one of two voters is off, and the other gets its address",
+		Scenario{Seed: 2261257236, Boards: 3, Voters: 3, Trouble: Trouble{OneWay, 0, 1, false}, Faults: []Fault{
+			{At: 5 * time.Second, Kind: Leave, Board: 1},
+			{At: 103242 * time.Millisecond, Kind: Swap, Other: 2},
+			{At: 90101 * time.Millisecond, Kind: PowerCut, For: 81 * time.Second},
+		}}},
+	{"only the leader still has the last writes after a power cut, and it has not synced their commit",
+		Scenario{Seed: 2261259649, Boards: 3, Voters: 3, Faults: []Fault{
+			{At: 85052 * time.Millisecond, Kind: Unwitnessed, Board: 2, Other: 1, N: 14748, For: 14387 * time.Millisecond},
+			{At: 75315 * time.Millisecond, Kind: PowerCut, Board: 1, For: 12723 * time.Millisecond},
+			{At: 85052 * time.Millisecond, Kind: PowerCut, For: 28750 * time.Millisecond},
+		}}},
 	{"a standby has just started, and has met only the fleet's other cluster",
 		Scenario{Seed: 304718109, Boards: 3, Voters: 1, Profile: 1, TwoClusters: true, Unwritten: true, Faults: []Fault{
 			{Kind: Split, For: 50 * time.Second},

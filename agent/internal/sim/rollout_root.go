@@ -115,7 +115,9 @@ func (r *roller) guard(j *job, reply rollout.Reply) {
 		j.fail(b, rollout.Reason{Cause: reply.Cause, Why: reply.Why})
 	case j.Stage == rollout.StageBegin && reply.Phase == rollout.Passed:
 		j.Stage = rollout.StageCommit
-	case j.Stage == rollout.StageBegin && reply.Phase != rollout.Granted && j.dpkg < dpkgTakes:
+	case j.Stage == rollout.StageBegin && j.dpkg == 0 && reply.Phase != rollout.Changing:
+		// The agent has yet to agree, or is giving the lock back.
+	case j.Stage == rollout.StageBegin && j.dpkg < dpkgTakes:
 		if j.dpkg, b.disk.changedIn = j.dpkg+1, b.boots; j.dpkg == dpkgTakes {
 			b.disk.installed.watch.Probation = rollout.Probation{Change: j.Change, Attempt: j.Attempt,
 				OldEtcd: r.state.Self.Etcd, Left: reply.Gate.ProbationLength()}

@@ -127,7 +127,6 @@ type World struct {
 	begun     []string                      // the clusters that were founded
 	needed    map[bootstrap.RaftTiming]bool // slower ones for which a board has measured
 	slowAt    time.Duration                 // when the first did
-	byHand    bool                          // a person changes the membership
 	images    map[Fault]*disk               // of cards that are put back later
 	knowing   []soleWitness
 	taping    bool // what boards say is recorded
