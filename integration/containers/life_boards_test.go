@@ -99,7 +99,9 @@ func (l *life) forget(dead *Board) lifeCommand {
 	name := dead.Hostname()
 	return lifeCommand{on: l.desk(l.other(dead)), then: l.lose(dead), impairs: true,
 		script: "until agent forget " + name + "; do ((SECONDS < 400)); sleep 20; done",
-		holds:  l.onAll(`status=$(agent status -v); ! grep -w ` + name + ` <<<"$status"`)}
+		// Status rightly warns if the profile's zones still name the board.
+		holds: l.onAll(`status=$(agent status -v | grep -v 'names in the profile do not match'); ! grep -w ` + name +
+			` <<<"$status"`)}
 }
 
 // recoverQuorum follows the loss of both followers. The leader has every acknowledged write.
