@@ -19,6 +19,8 @@ const (
 	probeRepeat = 250 * time.Millisecond
 	// probeTries is how many datagrams must stay unanswered for probeRepeat each, before that counts.
 	probeTries = 6
+	// probeControls is how many more small datagrams must pass while the large ones stay unanswered, before that counts.
+	probeControls = 2
 	// ethernetMTU is the size of the large probe's IP packet. The kernel fragments it on a link that is known to carry
 	// less, so it is lost only where a smaller MTU is not reported.
 	ethernetMTU = 1500
@@ -36,7 +38,7 @@ type Reach struct {
 	Small  bool  // a small datagram was echoed
 	Large  bool  // a full-sized datagram was echoed
 	Heard  bool  // a datagram of the other board's own probe arrived meanwhile
-	Busy   bool  // this process ran too little to repeat an unanswered datagram often, so silence shows nothing
+	Busy   bool  // silence shows nothing, because this process or the other board ran too little during the probe
 }
 
 // echoes are the probes that wait for an answer, and those that other boards have sent.
@@ -65,10 +67,19 @@ func (g *Gossip) Probe(ctx context.Context, board string, at netip.AddrPort) (r 
 	var probes sync.WaitGroup
 	probes.Go(func() { r.Stream = g.liveness.post(at, name, true, g.echoFrame(echo{}, 0)) })
 	var small, large int
-	probes.Go(func() { r.Small, small = g.echoed(ctx, name, at, 0) })
-	probes.Go(func() { r.Large, large = g.echoed(ctx, name, at, fullFrame(at.Addr(), g.config.Cluster)) })
+	var stalled bool
+	awaitingLarge, largeEnded := context.WithCancel(ctx)
+	probes.Go(func() {
+		if r.Small, small = g.echoed(ctx, name, at, 0); r.Small {
+			stalled = !g.keepsEchoing(awaitingLarge, name, at)
+		}
+	})
+	probes.Go(func() {
+		defer largeEnded()
+		r.Large, large = g.echoed(ctx, name, at, fullFrame(at.Addr(), g.config.Cluster))
+	})
 	probes.Wait()
-	r.Busy = !r.Small && small < probeTries || !r.Large && large < probeTries
+	r.Busy = !r.Small && small < probeTries || !r.Large && (large < probeTries || stalled)
 	g.echoes.mu.Lock()
 	defer g.echoes.mu.Unlock()
 	r.Heard = g.echoes.heard[board].After(began)
@@ -122,6 +133,22 @@ func (g *Gossip) echoed(ctx context.Context, name string, at netip.AddrPort, siz
 		case <-time.After(probeRepeat):
 		}
 	}
+}
+
+// keepsEchoing reports whether further small datagrams are echoed before ctx ends. A single one is no proof that the
+// size matters, because an overloaded board may stall or resume between a small datagram and a large one.
+func (g *Gossip) keepsEchoing(ctx context.Context, name string, at netip.AddrPort) bool {
+	for range probeControls {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(probeRepeat):
+		}
+		if ok, _ := g.echoed(ctx, name, at, 0); !ok {
+			return false
+		}
+	}
+	return true
 }
 
 // hearEcho answers a probe, or takes in the answer to one. It reports whether b was either.
