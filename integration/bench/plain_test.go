@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"math/big"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -48,10 +49,7 @@ func newPlain(f *fleet.Fleet) *plain {
 	p := &plain{Fleet: f, members: f.Boards()[:3]}
 	ca := newAuthority(t)
 	for _, b := range p.members {
-		root, cert, key := ca.issue(t, b)
-		b.WriteFile(plainDir+"ca.pem", root, 0o600)
-		b.WriteFile(plainDir+"node.pem", cert, 0o600)
-		b.WriteFile(plainDir+"node-key.pem", key, 0o600)
+		ca.install(t, b)
 	}
 	client, err := workload.TLS(ca.issue(t, f.Board(4)))
 	if err != nil {
@@ -79,11 +77,13 @@ func (p *plain) start(b *boards.Board) *boards.Process {
 	if p.client == nil {
 		return b.StartCommand("etcd", withoutTLS(args)...)
 	}
-	for _, prefix := range []string{"--", "--peer-"} {
-		args = append(args, prefix+"trusted-ca-file", plainDir+"ca.pem", prefix+"cert-file", plainDir+"node.pem",
-			prefix+"key-file", plainDir+"node-key.pem", prefix+"client-cert-auth")
-	}
-	return b.StartCommand("etcd", args...)
+	return b.StartCommand("etcd", slices.Concat(args, tlsFlags("--"), tlsFlags("--peer-"))...)
+}
+
+// tlsFlags make etcd use the files of authority.install. The prefix selects its clients or its peers.
+func tlsFlags(prefix string) []string {
+	return []string{prefix + "trusted-ca-file", plainDir + "ca.pem", prefix + "cert-file", plainDir + "node.pem",
+		prefix + "key-file", plainDir + "node-key.pem", prefix + "client-cert-auth"}
 }
 
 // enableAccessControl does what Muster does by default, with the commands of etcd's guide.
@@ -154,6 +154,15 @@ func (a authority) issue(t testing.TB, b *boards.Board) (ca, cert, key []byte) {
 	}
 	block := func(kind string, der []byte) []byte { return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}) }
 	return block("CERTIFICATE", a.cert.Raw), block("CERTIFICATE", der), block("PRIVATE KEY", keyDER)
+}
+
+// install gives board b the files that its etcd needs for mutual TLS.
+func (a authority) install(t testing.TB, b *boards.Board) {
+	t.Helper()
+	root, cert, key := a.issue(t, b)
+	b.WriteFile(plainDir+"ca.pem", root, 0o600)
+	b.WriteFile(plainDir+"node.pem", cert, 0o600)
+	b.WriteFile(plainDir+"node-key.pem", key, 0o600)
 }
 
 func certificateFor(name string) *x509.Certificate {

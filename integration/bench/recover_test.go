@@ -146,11 +146,18 @@ func untilPut(b *testing.B, client *clientv3.Client, begun time.Time) time.Durat
 	return 0
 }
 
-// restoreByHand makes a cluster of one member from a snapshot, as the guides of etcd say.
+// restoreByHand makes a cluster of one member from a snapshot, as the guides of etcd say. The snapshot has access
+// control on, so the client needs a certificate for root.
 func restoreByHand(b *testing.B, f *fleet.Fleet, on *boards.Board, file string) time.Duration {
 	b.Helper()
-	peer, url := fmt.Sprintf("http://%s:12380", on.Address()), fmt.Sprintf("http://%s:12379", on.Address())
-	client, err := workload.Client(b.Context(), f.Dial, nil, time.Second, []string{url})
+	peer, url := fmt.Sprintf("http://%s:12380", on.Address()), fmt.Sprintf("https://%s:12379", on.Address())
+	ca := newAuthority(b)
+	ca.install(b, on)
+	identity, err := workload.TLS(ca.issue(b, on))
+	if err != nil {
+		b.Fatal(err)
+	}
+	client, err := workload.Client(b.Context(), f.Dial, identity, time.Second, []string{url})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -158,8 +165,7 @@ func restoreByHand(b *testing.B, f *fleet.Fleet, on *boards.Board, file string) 
 	command := strings.Join([]string{"agent etcdutl snapshot restore", file, "--data-dir /var/lib/by-hand --name a",
 		"--initial-cluster a=" + peer, "--initial-advertise-peer-urls", peer,
 		"&& exec etcd --data-dir /var/lib/by-hand --name a --listen-peer-urls", peer, "--initial-advertise-peer-urls",
-		peer,
-		"--listen-client-urls", url, "--advertise-client-urls", url}, " ")
+		peer, "--listen-client-urls", url, "--advertise-client-urls", url, strings.Join(tlsFlags("--"), " ")}, " ")
 	begun := time.Now()
 	on.StartCommand("sh", "-c", command)
 	return untilPut(b, client, begun)
