@@ -61,10 +61,7 @@ func (h *byHand) start(voters int, on []*boards.Board) {
 // member that has data.
 func (h *byHand) serve(b *boards.Board, state, list string) {
 	h.T.Helper()
-	ca, cert, key := h.ca.issue(h.T, b)
-	b.WriteFile(plainDir+"ca.pem", ca, 0o600)
-	b.WriteFile(plainDir+"node.pem", cert, 0o600)
-	b.WriteFile(plainDir+"node-key.pem", key, 0o600)
+	h.ca.install(h.T, b)
 	peer, client := fleet.PeerURL(b), fleet.ClientURLs([]*boards.Board{b})[0]
 	args := []string{
 		"--name", b.Hostname, "--data-dir", "/var/lib/etcd",
@@ -72,11 +69,7 @@ func (h *byHand) serve(b *boards.Board, state, list string) {
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
 		"--listen-client-urls", client, "--advertise-client-urls", client,
 	}
-	for _, prefix := range []string{"--", "--peer-"} {
-		args = append(args, prefix+"trusted-ca-file", plainDir+"ca.pem", prefix+"cert-file", plainDir+"node.pem",
-			prefix+"key-file", plainDir+"node-key.pem", prefix+"client-cert-auth")
-	}
-	h.running[b] = b.StartCommand("etcd", args...)
+	h.running[b] = b.StartCommand("etcd", slices.Concat(args, tlsFlags("--"), tlsFlags("--peer-"))...)
 }
 
 func (h *byHand) founded(ctx context.Context, c fleet.Roles) error {
