@@ -109,8 +109,8 @@ const (
 
 // atPort returns peerURL with its port replaced.
 func atPort(peerURL, port string) string {
-	if i := strings.LastIndexByte(peerURL, ':'); i >= 0 {
-		return peerURL[:i] + port
+	if host, _, ok := strings.CutLast(peerURL, ":"); ok {
+		return host + port
 	}
 	return peerURL
 }

@@ -27,7 +27,7 @@ if [ -n "${VULNDB:-}" ]; then
 fi
 
 # `go run` would hide the exit code that tells findings from a failure.
-GOBIN=$work go install golang.org/x/vuln/cmd/govulncheck@v1.10.0
+GOBIN=$work go install golang.org/x/vuln/cmd/govulncheck@v1.11.0
 
 failed=
 for program; do

@@ -84,11 +84,10 @@ func splitSeed(text string) (host, port string, err error) {
 // digits make an address too: of those only the usual gossip port is read as a port, because no board is likely
 // to be at fd00::1:7946. Profiles with it are in use, so it is understood rather than refused.
 func splitBare(text string) (host, port string, err error) {
-	i := strings.LastIndexByte(text, ':')
-	if i < 0 {
+	host, port, found := strings.CutLast(text, ":")
+	if !found {
 		return text, "", nil
 	}
-	host, port = text[:i], text[i+1:]
 	if _, err := digits(port); err != nil {
 		return text, "", nil
 	}

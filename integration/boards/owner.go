@@ -113,20 +113,12 @@ func stat(pid int) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, rest, ok := cutLast(string(data), ")")
+	_, rest, ok := strings.CutLast(string(data), ")")
 	fields := strings.Fields(rest)
 	if !ok || len(fields) < 20 {
 		return nil, fmt.Errorf("process %d: %q is no stat line", pid, data)
 	}
 	return fields, nil
-}
-
-func cutLast(s, sep string) (before, after string, ok bool) {
-	i := strings.LastIndex(s, sep)
-	if i < 0 {
-		return s, "", false
-	}
-	return s[:i], s[i+len(sep):], true
 }
 
 // children lists the direct children of a process.

@@ -120,10 +120,10 @@ func (o *issueOptions) check() error {
 // parseGrant reads PREFIX:rw. The prefix may hold colons. One * at its end is dropped, because "agent access list"
 // shows the prefix app/ as app/*.
 func parseGrant(role string) (control.Grant, error) {
-	i := strings.LastIndex(role, ":")
+	prefix, may, _ := strings.CutLast(role, ":")
 	// The request travels as JSON, which would replace other bytes, and so grant another prefix.
-	if may := role[i+1:]; i >= 0 && utf8.ValidString(role) && slices.Contains([]string{"r", "w", "rw"}, may) {
-		return control.Grant{Prefix: strings.TrimSuffix(role[:i], "*"), Read: may != "w", Write: may != "r"}, nil
+	if utf8.ValidString(role) && slices.Contains([]string{"r", "w", "rw"}, may) {
+		return control.Grant{Prefix: strings.TrimSuffix(prefix, "*"), Read: may != "w", Write: may != "r"}, nil
 	}
 	return control.Grant{}, exit.Usage(`for example, app/:rw allows reading and writing keys below app/, and '*:r' `+
 		"allows reading all keys",
