@@ -84,7 +84,7 @@ func TestApplications_AccessControlTurnsOn(t *testing.T) {
 	if !testtier.Measuring() {
 		t.Skip("make applications runs it: its leases of 5 s need an idle machine")
 	}
-	r := foundRoutine(t, releasedVersion)
+	r := foundRoutine(t, oldestVersion)
 	// Debian's Patroni does not start if etcd refuses its login as unnecessary, but one that runs carries on.
 	r.run("agent access on")
 	r.postgres = installPostgres(t, r.ledger, r.all[:3])
@@ -126,7 +126,6 @@ func newRoutine(t *testing.T) *routine {
 		version = releasedVersion
 	}
 	r := foundRoutine(t, version)
-	must(t, r.all[0], "agent", "access", "on") // for 0.5.0
 	for _, b := range r.all {
 		must(t, b, "sh", "-c", workload.IssueScript)
 	}

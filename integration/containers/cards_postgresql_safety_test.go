@@ -23,22 +23,22 @@ until [ -e stop ]; do
   sleep 0.3
 done`
 
-// TestCardsPostgreSQLUpgrade upgrades a fleet that was made from the cards of the last release, and then tries all that
+// TestCardsPostgreSQLUpgrade upgrades a fleet that was made from the cards of 0.5.0, and then tries all that
 // lost rows or let an expelled board in.
 func TestCardsPostgreSQLUpgrade(t *testing.T) {
 	testtier.Long(t)
-	oldPackage := debPath(t, releasedVersion)
+	oldPackage := debPath(t, oldestVersion)
 	o := newCardOwner(t, 4)
 	o.types("cp dist/card-*/muster.deb new.deb")
 	o.laptop.CopyFile("/root/old.deb", oldPackage, 0o644)
-	// The cards get the last release's package, and then its user-data.
+	// The cards get the package of 0.5.0, and then its user-data.
 	_, db := o.preparePostgreSQL("sed -i 's/#healthy_for: auto/healthy_for: 2s/' pg/muster.yaml",
 		"cp old.deb dist/card-*/muster.deb; rm pg/muster.yaml.application")
-	copyUserData(t, testbuild.LastRelease, o.boards...)
+	copyUserData(t, testbuild.OldestRelease, o.boards...)
 	o.switchOn(o.boards...)
 	o.awaitProgress(4, setupFinished)
 	o.types(db.firstWrite, db.command("CREATE TABLE numbers (n int PRIMARY KEY)"))
-	db.add("on the last release", 3)
+	db.add("on 0.5.0", 3)
 	db.awaitListed(o.boards)
 
 	db.upgradeUnderWrites()
@@ -55,13 +55,13 @@ func TestCardsPostgreSQLUpgrade(t *testing.T) {
 		b.CopyFile("/root/old.deb", oldPackage, 0o644)
 		must(t, b, "dpkg", "--install", "/root/old.deb")
 	}
-	awaitUpgraded(t, releasedVersion, rest...)
+	awaitUpgraded(t, oldestVersion, rest...)
 	db.awaitSynchronous()
 	primary := db.primary()
 	must(t, primary, "systemctl", "stop", "patroni")
-	db.add("after a failover on the last release", 1)
+	db.add("after a failover on 0.5.0", 1)
 	must(t, primary, "systemctl", "start", "patroni")
-	db.add("after a restart on the last release", 2)
+	db.add("after a restart on 0.5.0", 2)
 }
 
 func (n *notes) startWriter() {

@@ -15,7 +15,7 @@ func TestTooOld_RefusedAndUpgradedBothWays(t *testing.T) {
 	bothWays := []string{"Upgrade all boards to 0.5.0 first", `run "systemctl stop muster" on all boards`}
 	aptInstall := []string{"install", "--yes", onBoard(firstVersion)}
 	oldFleet := func(t *testing.T, standbys int) []*Board {
-		all := gatedFleet(t, standbys, "rollout: {healthy_for: 1s}", refusedVersion, releasedVersion, firstVersion).Boards()
+		all := gatedFleet(t, standbys, "rollout: {healthy_for: 1s}", refusedVersion, oldestVersion, firstVersion).Boards()
 		must(t, all[0], "agent", "etcdctl", "put", "stored", "by "+refusedVersion)
 		return all
 	}
@@ -36,10 +36,10 @@ func TestTooOld_RefusedAndUpgradedBothWays(t *testing.T) {
 		startUpgrade(t, all[0], firstVersion, refusedVersion).mustEnd(1, bothWays...)
 		awaitUpgraded(t, refusedVersion, all...)
 		awaitPlaces(t, "still whole", 3, all...)
-		for _, c := range startUpgrades(t, all, releasedVersion, refusedVersion) {
+		for _, c := range startUpgrades(t, all, oldestVersion, refusedVersion) {
 			c.mustEnd(0, "has passed")
 		}
-		awaitUpgraded(t, releasedVersion, all...)
+		awaitUpgraded(t, oldestVersion, all...)
 		must(t, all[0], "agent", "rollout", "resume")
 		awaitNoRollout(t, all)
 		for _, c := range startUpgrades(t, all, firstVersion, "") {

@@ -168,6 +168,7 @@ const (
 
 	// These are built from the history.
 	releasedVersion = testbuild.LastVersion
+	oldestVersion   = testbuild.OldestVersion
 	refusedVersion  = "0.4.0" // the package does not replace it while it runs
 )
 
@@ -222,6 +223,7 @@ var furtherScripts = map[string]string{
 	lateBugVersion:   withBug(`sleep 60`),
 	cueBugVersion:    withBug(`test -e /run/cue`),
 	releasedVersion:  fromHistory(testbuild.LastRelease),
+	oldestVersion:    fromHistory(testbuild.OldestRelease),
 	refusedVersion:   fromHistory("e424eb2"),
 }
 

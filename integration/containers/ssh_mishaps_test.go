@@ -8,12 +8,12 @@ import (
 	"muster/internal/testtier"
 )
 
-// TestInstallOverSSH_Mishaps gives the boards the package of the last release. The laptop cannot reach their gossip
+// TestInstallOverSSH_Mishaps gives the boards the package of 0.5.0. The laptop cannot reach their gossip
 // port, so all that it learns about the fleet comes through ssh.
 func TestInstallOverSSH_Mishaps(t *testing.T) {
 	testtier.Long(t)
 	t.Parallel()
-	released := debPath(t, releasedVersion)
+	released := debPath(t, oldestVersion)
 	o := newSSHOwner(t, 2)
 	one, two := o.boards[0], o.boards[1]
 	o.laptop.CopyFile(laptopHome+"/old.deb", released, 0o644)
@@ -75,7 +75,7 @@ func TestInstallOverSSH_Mishaps(t *testing.T) {
 	mustContain(t, o.types(both), "start the service")
 	must(t, standby, "dpkg", "--purge", "muster")
 	o.types("echo 'rollout: {healthy_for: 7s}' >>" + ownersProfile)
-	mustContain(t, o.types(both), "install Muster "+releasedVersion+" ("+runtime.GOARCH+")",
+	mustContain(t, o.types(both), "install Muster "+oldestVersion+" ("+runtime.GOARCH+")",
 		"come from the running fleet, and differ from your profile: rollout.healthy_for")
 
 	other := fmt.Sprintf("agent install pi%d --profile other.yaml --yes", standby.Index)
@@ -85,7 +85,7 @@ func TestInstallOverSSH_Mishaps(t *testing.T) {
 	must(t, standby, "systemctl", "stop", "muster")
 	o.fails(5, other, `belongs to cluster "lab"`)
 	must(t, standby, "mv", "/var/lib/muster", placeProfile, "/root")
-	o.fails(5, other, "Muster "+releasedVersion+" is already installed", "apt remove muster")
+	o.fails(5, other, "Muster "+oldestVersion+" is already installed", "apt remove muster")
 	must(t, standby, "sh", "-c", "apt remove muster --yes")
 	o.fails(5, other+" --package old.deb", "too old to set up postgresql")
 	mustContain(t, o.types(other), "The board has its role in cluster other", "The setup of postgresql continues")

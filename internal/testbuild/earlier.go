@@ -12,8 +12,13 @@ import (
 
 const (
 	// LastRelease is the commit of the newest numbered release, and LastVersion its number.
-	LastRelease = "920c247"
-	LastVersion = "0.5.0"
+	LastRelease = "4e58479"
+	LastVersion = "0.6.0"
+
+	// OldestRelease is the commit of the oldest release that may run in one fleet with today's agent, and OldestVersion
+	// its number. Tests of what only that release does name it, so that they keep their meaning after a new release.
+	OldestRelease = "920c247"
+	OldestVersion = "0.5.0"
 
 	// BeforeEnv names the commit from which fleets are upgraded, if that is not LastRelease.
 	BeforeEnv = "MUSTER_BEFORE"
@@ -53,6 +58,12 @@ func Before(t testing.TB) string {
 		t.Fatalf("%s=%q: name the commit by its hash", BeforeEnv, commit)
 	}
 	return Release(t, commit, commit)
+}
+
+// Oldest returns the path of the agent of OldestRelease.
+func Oldest(t testing.TB) string {
+	t.Helper()
+	return Release(t, OldestRelease, OldestVersion)
 }
 
 // Release returns the path of the agent of a commit, built so that it reports this version.

@@ -174,7 +174,7 @@ func TestProxy_Rotation(t *testing.T) {
 // The board keeps running 0.5.0, which also wrote the directory.
 func TestProxy_OlderBoard(t *testing.T) {
 	testtier.Long(t)
-	before := testbuild.Before(t)
+	before := testbuild.Oldest(t)
 	f, upgrade := fleet.NewFrom(t, before, 2)
 	b, h := f.Board(1), &proxy.Host{Board: f.Board(2), Fleet: f}
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, b)

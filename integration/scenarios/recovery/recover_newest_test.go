@@ -161,9 +161,9 @@ func TestRecover_ByItselfFromTheNewestSnapshot(t *testing.T) {
 }
 
 // A board with 0.5.0 shows only the revision of its snapshot, and cannot recover from it beside a survivor.
-func TestRecover_TheNewestSnapshotOnTheLastRelease(t *testing.T) {
+func TestRecover_TheNewestSnapshotOnTheOldestRelease(t *testing.T) {
 	testtier.Long(t)
-	f, upgrade := fleet.NewFrom(t, testbuild.Release(t, "920c247", "0.5.0"), 4)
+	f, upgrade := fleet.NewFrom(t, testbuild.Oldest(t), 4)
 	l := newLagging(f, fleet.Profile{})
 	upgrade()
 	l.loseVoters()

@@ -96,7 +96,7 @@ func TestTwoClusters_ATrialIsMetAtBoot(t *testing.T) {
 // without the keys that it does not know. The voters hear that copy first.
 func TestTwoClusters_ATrialAndAStandbyFromTheVersionBefore(t *testing.T) {
 	testtier.Long(t)
-	before := testbuild.Before(t)
+	before := testbuild.Oldest(t)
 	program, err := os.ReadFile(before)
 	if err != nil {
 		t.Fatal(err)

@@ -14,13 +14,10 @@ import (
 	"muster/internal/testtier"
 )
 
-// release050 is the last release in which access control was off by default.
-const release050 = "920c247"
-
 // A fleet of 0.5.0 is upgraded and rolled back board by board, while applications with and without a role write.
 func TestUpgrade_TurnsAccessControlOn(t *testing.T) {
 	testtier.Long(t)
-	f, upgrade, rollBack := fleet.NewBetween(t, testbuild.Release(t, release050, "0.5.0"), 4)
+	f, upgrade, rollBack := fleet.NewBetween(t, testbuild.Oldest(t), 4)
 	f.Join(f.NewProfile("--cluster", "lab", "--boards", "4"), f.Boards()...)
 	c := f.AwaitRoles("founded by 0.5.0", f.Boards(), outside.Settled(3, 1))
 	b := c.Standbys[0]

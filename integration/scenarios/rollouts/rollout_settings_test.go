@@ -153,7 +153,7 @@ func TestRollout_RaftTiming(t *testing.T) {
 // edition that has keys of this version.
 func TestRollout_SettingsFromTheVersionBefore(t *testing.T) {
 	testtier.Long(t)
-	before := testbuild.Before(t)
+	before := testbuild.Oldest(t)
 	f, upgrade, rollBack := fleet.NewBetween(t, before, 3)
 	r := &rollout.Rig{Fleet: f}
 	r.Profile, r.Roles = r.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, Quota: "16MiB",
