@@ -367,11 +367,11 @@ func TestDoctor_NamesEachFault(t *testing.T) {
 	})
 }
 
-// TestDoctor_MixedVersions has one board with the last release. It is no fault, and its ports are still probed.
+// TestDoctor_MixedVersions has one board with the oldest release. It is no fault, and its ports are still probed.
 func TestDoctor_MixedVersions(t *testing.T) {
 	testtier.Long(t)
 	testtier.Timed(t) // for the limit in clinic.names
-	before := testbuild.Before(t)
+	before := testbuild.Oldest(t)
 	f, upgrade := fleet.NewFrom(t, before, 4)
 	c := &clinic{Fleet: f}
 	c.profile, c.Roles = f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})

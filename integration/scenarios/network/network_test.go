@@ -49,10 +49,10 @@ func TestFirewall_BoardsMeetWithoutSeeds(t *testing.T) {
 	f.Eventually("a write", f.Accepts(f.Board(3), "greeting", "hello"))
 }
 
-// TestFirewall_OlderReleaseIsFound lets a board of the last release and a new one meet behind stateless firewalls.
+// TestFirewall_OlderReleaseIsFound lets a board of the oldest release and a new one meet behind stateless firewalls.
 func TestFirewall_OlderReleaseIsFound(t *testing.T) {
 	testtier.Long(t)
-	before := testbuild.Before(t)
+	before := testbuild.Oldest(t)
 	t.Parallel()
 	f, upgrade := fleet.NewFrom(t, before, 2)
 	for _, b := range f.Boards() {
