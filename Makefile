@@ -19,7 +19,7 @@ endif
 # The three tiers. Each word is a target below.
 COMMIT_CHECK  := race cross worlds scenarios
 RELEASE_CHECK := lint $(COMMIT_CHECK) upgrade speed applications
-SEARCHES      := soak life chaos fuzz sim sim-rollouts sizing recipes arm64 rebuild
+SEARCHES      := soak life postgresql chaos fuzz sim sim-rollouts sizing recipes arm64 rebuild
 
 REPORT   := $(GO) run ./tools/testreport
 # These fail if no test ran. A unit test may skip for lack of root or a program; in any other suite it fails.
@@ -178,6 +178,9 @@ soak: ## five small boards under writers and faults for an hour, with no command
 
 life: ## the package under systemd on unequal boards, while an owner and the world act by seed; LIFE=10m for another length (root)
 	$(AFRESH) -run '^TestLife$$' ./integration/containers -life $(LIFE) -life-seed $(SEED)
+
+postgresql: ## PostgreSQL on four boards under a client, faults and commands for an hour; SOAK=10m for another length (root)
+	$(AFRESH) -run '^TestPostgreSQLSoak$$' ./integration/containers -postgresql-soak $(SOAK) -postgresql-seed $(SEED)
 
 chaos: ## many foundings disturbed at random moments (root), and recoveries from a server killed under load; ROUNDS=1000 overnight
 	MUSTER_ROUNDS=$(ROUNDS) MUSTER_SEED=$(SEED) $(AFRESH) -run FoundingDisturbed ./integration/scenarios/founding

@@ -12,6 +12,7 @@ import (
 	"muster/agent/endpoint"
 	"muster/agent/internal/alert"
 	"muster/agent/internal/backup"
+	"muster/agent/internal/databasewatch"
 	"muster/agent/internal/distress"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
@@ -53,6 +54,7 @@ type fleet struct {
 	ledger          *lostwrites.Ledger
 	operations      *resumable.Tracker
 	pinger          *alert.Pinger // nil: alert.ping is not set
+	database        *databasewatch.Watch
 	departures      departures
 	issuer          applications.Issuer
 	access          access
@@ -156,6 +158,8 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	if f.pinger = a.server.NewPinger(p, a.board.log); f.pinger != nil {
 		f.workers.begin("pinging the monitoring service", func() { f.pinger.Run(ctx) })
 	}
+	f.database = a.server.NewDatabaseWatch(a.board.notify.Managed(), a.board.log)
+	f.workers.begin("watching PostgreSQL", func() { f.database.Run(ctx) })
 	if f.page = a.server.OpenPage(p, a.board.config.Address, a.board.log); f.page != nil {
 		f.workers.begin("the dashboard", func() { f.page.Run(ctx) })
 	}

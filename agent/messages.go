@@ -7,6 +7,7 @@ import (
 	"muster/agent/internal/alert"
 	"muster/agent/internal/api"
 	"muster/agent/internal/backup"
+	"muster/agent/internal/databasewatch"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/peer"
 	"muster/agent/internal/rollouts"
@@ -37,6 +38,7 @@ func (a *Agent) route() {
 	})
 	peer.Handle(r, admittedPorts, func(from string, p []bootstrap.Port) { a.fleet.admissions.hear(time.Now(), from, p) })
 	peer.Handle(r, alert.Attempts, func(from string, m alert.Attempt) { a.fleet.pinger.Hear(from, m) })
+	peer.Handle(r, databasewatch.Messages, func(from string, m databasewatch.Message) { a.fleet.database.Hear(from, m) })
 	peer.Handle(r, rollouts.Messages, a.rollouts.Hear)
 	rotation.Route(r, func() (*rotation.Rotator, rotation.Board) { return a.fleet.rotator, a.board.forRotation() })
 

@@ -9,6 +9,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/alert"
 	"muster/agent/internal/api"
+	"muster/agent/internal/databasewatch"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/peer"
 	"muster/agent/internal/peer/peertest"
@@ -63,6 +64,7 @@ func TestMessagesKeepTheirBytes(t *testing.T) {
 	peertest.RoundTrip(t, unreachedPorts, golden["unreached"]...)
 	peertest.RoundTrip(t, admittedPorts, golden["admitted"]...)
 	peertest.RoundTrip(t, alert.Attempts, golden["ping"]...)
+	peertest.RoundTrip(t, databasewatch.Messages, golden["postgresql"]...)
 	peertest.RoundTrip(t, rollouts.Messages, golden["rollout"]...)
 	peertest.RoundTrip(t, api.PeerQueries, golden["consult"]...)
 	peertest.RoundTrip(t, newsOf(lostwrites.Record), golden["ledger"]...)

@@ -27,13 +27,10 @@ func setupProblems(dir string) (all []problem.Problem) {
 	for _, report := range []struct {
 		file string
 		kind *problem.Kind
-		lead string
 	}{
-		{"primary", problem.PrimaryWithheld, "etcd's data was restored or recovered, so " + problem.PrimaryWithheld.Brief},
-		{"stopped", problem.SetupStopped, problem.SetupStopped.Brief},
-		{"failing", problem.SetupFailing, problem.SetupFailing.Brief},
-		{"dump", problem.DumpOverdue, problem.DumpOverdue.Brief},
-		{"edited", problem.SetupEdited, problem.SetupEdited.Brief},
+		{"stopped", problem.SetupStopped},
+		{"failing", problem.SetupFailing},
+		{"edited", problem.SetupEdited},
 	} {
 		path := filepath.Join(dir, report.file)
 		if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
@@ -51,7 +48,7 @@ func setupProblems(dir string) (all []problem.Problem) {
 		if detail = displayable(detail); detail != "" {
 			detail = ": " + detail
 		}
-		all = append(all, report.kind.Found(report.lead+detail))
+		all = append(all, report.kind.Found(report.kind.Brief+detail))
 	}
 	return all
 }

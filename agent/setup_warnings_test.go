@@ -17,13 +17,10 @@ func TestSetupProblems(t *testing.T) {
 		"no folder":   {},
 		"other names": {files: map[string]string{"setup/lock": "1", "setup/failing.new": "half"}},
 		"all, the most urgent first": {map[string]string{"setup/stopped": "wrong version\n", "setup/failing": "no network\n",
-			"setup/edited": "/etc/a, /etc/b\n", "setup/dump": "no room\n", "setup/primary": "pi-2 has not answered\n"}, []string{
-			"postgresql/primary broken etcd's data was restored or recovered, so PostgreSQL has no primary until all boards " +
-				"have compared their data: pi-2 has not answered",
+			"setup/edited": "/etc/a, /etc/b\n"}, []string{
 			"setup/stopped weak the application's setup has stopped on this board: wrong version",
 			failing + ": no network",
-			"postgresql/dump weak this board has not saved a dump of PostgreSQL for more than two days: no room",
-			"setup/edited weak the application's setup did not update edited files on this board: /etc/a, /etc/b"}},
+			"setup/edited weak scripts that were edited on this board no longer run: /etc/a, /etc/b"}},
 		"no detail":     {map[string]string{"setup/failing": "\n"}, []string{failing}},
 		"several lines": {map[string]string{"setup/failing": "W: one\r\n\n\tE: two\n"}, []string{failing + ": W: one E: two"}},
 		"unprintable":   {map[string]string{"setup/failing": "\x1b[2J\x00\xff"}, []string{failing + `: \x1b[2J\x00` + "\ufffd"}},
@@ -33,7 +30,7 @@ func TestSetupProblems(t *testing.T) {
 		"unreadable file": {map[string]string{"setup/failing/inside": ""},
 			[]string{failing + ": cannot read the details: open DIR/failing: not a regular file but a directory"}},
 		"unreadable folder": {map[string]string{"setup": ""}, []string{"setup/failing weak cannot read the reports of the " +
-			"application's setup: lstat DIR/primary: " + syscall.ENOTDIR.Error()}},
+			"application's setup: lstat DIR/stopped: " + syscall.ENOTDIR.Error()}},
 	} {
 		dir := filepath.Join(hostWithFiles(t, c.files), "setup")
 		var got []string

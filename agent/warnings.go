@@ -68,6 +68,10 @@ func (a *Agent) fleetProblems() (all []problem.Problem) {
 		renamed(f.profile, b.record.Listed, b.host, b.record.ID), unmatched(f.profile, b.state))
 	all = append(all, f.departures.Read().EjectedDown(b.state)...)
 	all = append(all, f.pinger.Problem(b.state))
+	all = append(all, f.database.Verdict().Problems...)
+	if dump := f.database.OverdueDump(); dump != "" {
+		all = append(all, problem.DumpOverdue.Found(problem.DumpOverdue.Brief+": "+displayable(dump)))
+	}
 	if f.profile.Boards == 1 && len(b.state.Peers) == 0 {
 		all = append(all, lostRecords(f.issuer.Lost(), a.rollouts != nil && a.rollouts.Lost())...)
 	}

@@ -70,9 +70,9 @@ func testFiles(t *testing.T, deb string) {
 		"/usr/share/muster/prometheus/rules.yaml", "/usr/share/muster/prometheus/dashboard.json",
 	}
 	programs := []string{"/usr/bin/agent", "/usr/lib/muster/setup"}
-	want = append(want, "/usr/lib/systemd/system/muster-setup.service")
+	want = append(want, "/usr/lib/systemd/system/muster-setup.service", "/usr/lib/systemd/system/muster-postgresql.service")
 	for source := range strings.FieldsSeq(run(t, nil, "find", "applications", "-type", "f", "-printf", "%P\n")) {
-		if slices.Contains([]string{"copy-dump", "muster-setup.service", "user-data"}, source) {
+		if slices.Contains([]string{"copy-dump", "muster-setup.service", "postgresql/muster-postgresql.service", "user-data"}, source) {
 			continue
 		}
 		want = append(want, "/usr/lib/muster/"+source)

@@ -57,7 +57,7 @@ contents:
   # Without a slash at the end of dst, nfpm keeps the folders below src.
   - {src: packaging/applications/k3s/systemd, dst: /usr/lib/muster/k3s/systemd, file_info: {mode: 0644}}
   - {src: packaging/applications/postgresql/*.sh*, dst: /usr/lib/muster/postgresql/, file_info: {mode: 0644}}
-  - {src: packaging/applications/postgresql/lib/*.py, dst: /usr/lib/muster/postgresql/lib/, file_info: {mode: 0644}}
+  - {src: packaging/applications/postgresql/muster-postgresql.service, dst: /usr/lib/systemd/system/muster-postgresql.service, file_info: {mode: 0644}}
   - {src: packaging/applications/postgresql/sbin/, dst: /usr/lib/muster/postgresql/sbin/, file_info: {mode: 0755}}
   - {src: packaging/applications/postgresql/systemd, dst: /usr/lib/muster/postgresql/systemd, file_info: {mode: 0644}}
   - {src: systemd/muster.sysusers, dst: /usr/lib/sysusers.d/muster.conf, file_info: {mode: 0644}}

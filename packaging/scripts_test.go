@@ -97,7 +97,7 @@ func TestMaintainerScripts(t *testing.T) {
 	inImage := strings.Replace(enabled, "deb-systemd-helper", "systemd-tmpfiles --create -\ndeb-systemd-helper", 1)
 	install, upgrade := []string{"configure", ""}, []string{"configure", "1.0"}
 	const (
-		setUp       = "systemctl start --no-block muster-setup.service\n"
+		setUp       = "systemctl try-restart --no-block muster-postgresql.service\nsystemctl start --no-block muster-setup.service\n"
 		oldUserData = "      systemd-run --quiet --no-block --unit=muster-setup --description='Set up k3s' \\\n"
 	)
 	with := func(files map[string]string) host { return host{running: true, state: "active", files: files} }
@@ -170,9 +170,9 @@ func TestMaintainerScripts(t *testing.T) {
 		"triggers": {host{running: true}, "postinst", []string{"triggered", "x"}, "", ""},
 
 		"remove, before": {host{running: true}, "prerm", []string{"remove"},
-			"deb-systemd-invoke stop muster-setup.service muster.service\n", ""},
+			"deb-systemd-invoke stop muster-setup.service muster-postgresql.service muster.service\n", ""},
 		"remove, before, does not end": {host{running: true, exits: map[string]int{"deb-systemd-invoke": 1}}, "prerm",
-			[]string{"remove"}, "deb-systemd-invoke stop muster-setup.service muster.service\n", ""},
+			[]string{"remove"}, "deb-systemd-invoke stop muster-setup.service muster-postgresql.service muster.service\n", ""},
 		"remove without systemd": {host{}, "prerm", []string{"remove"}, "", ""},
 		"remove with DPKG_ROOT":  {host{running: true, chroot: true}, "prerm", []string{"remove"}, "", ""},
 		"a removal of another, before": {host{running: true}, "prerm", []string{"deconfigure", "in-favour", "x", "1"},

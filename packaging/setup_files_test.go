@@ -2,39 +2,45 @@ package packaging
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
+
+	"muster/internal/testbuild"
 )
 
-// setupBoard is a folder in which the setup's scripts keep a board's files up to date.
+// setupBoard is a folder that stands in for a board whose PostgreSQL is set up.
 type setupBoard struct {
 	t    *testing.T
 	root string
 }
 
-// newSetupBoard has a copy of the package's setups, whose paths all lead into the folder.
 func newSetupBoard(t *testing.T) setupBoard {
+	need(t, "git")
 	b := setupBoard{t, t.TempDir()}
-	run(t, nil, "cp", "-R", "applications", b.root+"/package")
-	paths := strings.NewReplacer(" /usr/local/sbin/muster-postgresql first-seal", " true", `--group="$group"`, "",
-		" /usr/local/", " "+b.root+"/usr/local/", " /etc/systemd/", " "+b.root+"/etc/systemd/",
-		"/etc/patroni/", b.root+"/etc/patroni/")
-	write(t, b.root+"/package/files.sh", paths.Replace(read(t, "applications/files.sh")), 0o644)
-	write(t, b.root+"/package/postgresql/config.sh", paths.Replace(read(t, "applications/postgresql/config.sh")), 0o644)
+	write(t, b.root+"/etc/patroni/config.yml", "  bin_dir: /usr/lib/postgresql/99/bin\n  pre_promote: "+b.root+
+		"/usr/local/sbin/muster-postgresql may-promote\n", 0o644)
+	write(t, b.root+"/done", "", 0o644)
 	return b
 }
 
-// does runs a function of the setup, and returns the files that it reports as edited.
-func (b setupBoard) does(function string) string {
+// update runs the update of a commit's setup, or today's for "", with all its paths leading into the folder. It returns
+// the files that the setup reports as edited.
+func (b setupBoard) update(commit string) string {
 	b.t.Helper()
-	edited := run(b.t, nil, "sh", "-euc", `package=$0/package state=$0/state runtime=$0/run application=postgresql
-name=pi data=/var/lib/postgresql/99/patroni bin=/usr/lib/postgresql/99/bin
-mkdir -p $state $runtime; rm -f $runtime/edited
-systemctl() { :; }; secret() { echo "$1"; }; agent() { [ "$1" != env ] || echo 'etcd3: {}'; }
-. $package/files.sh; . $package/postgresql/config.sh
-`+function+"; cat $runtime/edited 2>/dev/null || true", b.root)
+	edited := run(b.t, nil, "sh", "-euc", `package=$0/package state=$0/state runtime=$0/run finished=$0/done application=postgresql
+rm -rf $package; mkdir -p $package $state $runtime
+if [ -z "$1" ]; then cp -R applications/* $package; else git -C .. archive $1:packaging/applications | tar -xC $package; fi
+sed -i -E "s,([ =\"'])/(usr/local|etc/systemd|etc/patroni|var/backups|var/lib/muster-),\1$0/\2,g; s/--group=[^ ]*//" \
+	$package/*.sh $package/postgresql/*.sh*
+systemctl() { [ "${2-}" != is-enabled ] || [ ! -e $0/disabled ]; }; chown() { :; }
+. $package/files.sh; . $package/postgresql/setup.sh
+update; cat $runtime/edited 2>/dev/null || true`, b.root, commit)
 	return strings.TrimSpace(strings.ReplaceAll(edited, b.root, ""))
+}
+
+// files lists the board's programs and units with their hashes.
+func (b setupBoard) files() string {
+	return run(b.t, nil, "sh", "-c", `cd "$0"; find usr etc/systemd -type f | sort | xargs sha256sum`, b.root)
 }
 
 // cardOfRelease returns what a release's PostgreSQL card writes to a path, or "".
@@ -43,132 +49,71 @@ func cardOfRelease(t *testing.T, commit, path string) string {
 	dir := t.TempDir()
 	return run(t, nil, "sh", "-ec", `git -C .. archive "$0" packaging | tar -xC "$2"; "$2/packaging/applications.sh" "$2"
 sed -n 's/^    //; \,^\(save \|cat >\)'"$1"' .*<<,,/^END$/p' "$2/postgresql/user-data" | sed '1s/.*<</cat <</' >"$2/write"
-name=pi data=/var/lib/postgresql/99/patroni bin=/usr/lib/postgresql/99/bin etcd='etcd3: {}' api=postgresql/api \
-	superuser=postgresql/superuser replicator=postgresql/replicator sh "$2/write"`, commit, path, dir)
+data=/var/lib/postgresql/99/patroni bin=/usr/lib/postgresql/99/bin sh "$2/write"`, commit, path, dir)
 }
 
-func TestSetupUpdatesTheFilesOfEveryRelease(t *testing.T) {
-	need(t, "git", "openssl")
+func TestSetupRetiresTheScriptsOfEveryRelease(t *testing.T) {
 	fresh := newSetupBoard(t)
-	fresh.does("update_files; write_config $config")
-	paths := strings.Fields(run(t, nil, "find", fresh.root+"/usr", fresh.root+"/etc/systemd", "-type", "f"))
+	fresh.update("")
 	for _, commit := range []string{"46ae6d4", "01dedfe", "571f567", "ec34fd1", "e424eb2", "920c247"} {
-		t.Run(commit, func(t *testing.T) {
-			b := newSetupBoard(t)
-			b.moveReleasedHashes()
-			const config = "/etc/patroni/config.yml"
-			for _, path := range append(paths, fresh.root+config) {
-				path = strings.TrimPrefix(path, fresh.root)
-				if strings.Contains(path, "muster-postgresql") {
-					continue
-				}
-				if text := cardOfRelease(t, commit, path); text != "" {
-					write(t, b.root+path, text, 0o644)
+		b := newSetupBoard(t)
+		for line := range strings.Lines(read(t, "applications/postgresql/released.sha256")) {
+			if fields := strings.Fields(line); len(fields) == 2 && !exists(b.root+fields[1]) {
+				if text := cardOfRelease(t, commit, fields[1]); text != "" {
+					write(t, b.root+fields[1], text, 0o644)
 				}
 			}
-			if edited := b.does("update_files; update_config"); edited != "" {
-				t.Errorf("these count as edited: %s", edited)
-			}
-			run(t, nil, "diff", "-r", fresh.root+"/usr", b.root+"/usr")
-			run(t, nil, "diff", "-r", fresh.root+"/etc/systemd", b.root+"/etc/systemd")
-			if got, want := b.localSettings(), fresh.localSettings(); got != want {
-				t.Errorf("the configuration is\n%s\nwant\n%s", got, want)
-			}
-		})
-	}
-}
-
-func (b setupBoard) moveReleasedHashes() {
-	path := b.root + "/package/postgresql/released.sha256"
-	write(b.t, path, strings.ReplaceAll(read(b.t, path), "  /", "  "+b.root+"/"), 0o644)
-}
-
-// localSettings leaves out the comments, and the part of the configuration that only creates a database.
-func (b setupBoard) localSettings() string {
-	return strings.ReplaceAll(run(b.t, nil, "sed", "/^bootstrap:/,$d; /^ *#/d", b.root+"/etc/patroni/config.yml"), b.root, "")
-}
-
-func TestSetupKeepsAnEditedFile(t *testing.T) {
-	const path = "/usr/local/sbin/muster-dump"
-	b := newSetupBoard(t)
-	file, source := b.root+path, b.root+"/package/postgresql/sbin/muster-dump"
-	for _, step := range []struct {
-		name, does            string
-		want, offered, edited string
-	}{
-		{"the first version", `echo one >"$1"`, "one", "", ""},
-		{"an upgrade", `echo two >"$1"`, "two", "", ""},
-		{"the owner edits", `echo mine >"$0"`, "mine", "", ""},
-		{"another upgrade", `echo three >"$1"`, "mine", "three", path},
-		{"a reboot", "", "mine", "three", path},
-		{"the owner declines", `rm "$0.new"`, "mine", "", ""},
-		{"a further upgrade", `echo four >"$1"`, "mine", "four", path},
-		{"the owner accepts", `mv "$0.new" "$0"`, "four", "", ""},
-		{"a rollback", `echo two >"$1"`, "two", "", ""},
-		{"the owner deletes it", `rm "$0"`, "two", "", ""},
-		{"a file with the data directory", `echo @DATA@ >"$1"`, "/var/lib/postgresql/99/patroni", "", ""},
-		{"it names another version", `sed -i s/99/15/ "$0"`, "/var/lib/postgresql/99/patroni", "", ""},
-	} {
-		run(t, nil, "sh", "-ec", step.does, file, source)
-		edited := b.does("update_files")
-		offered, _ := os.ReadFile(file + ".new")
-		got := [3]string{strings.TrimSpace(read(t, file)), strings.TrimSpace(string(offered)), edited}
-		if want := [3]string{step.want, step.offered, step.edited}; got != want {
-			t.Fatalf("%s: the file, the offer and the report are %q, want %q", step.name, got, want)
+		}
+		if b.files() == fresh.files() || !exists(b.root+"/etc/systemd/system/patroni.service.d/muster.conf") {
+			t.Fatalf("%s has written:\n%s", commit, b.files())
+		}
+		if edited := b.update(""); edited != "" || b.files() != fresh.files() {
+			t.Errorf("after %s, %q count as edited, and the board has:\n%s", commit, edited, b.files())
 		}
 	}
-	if info, err := os.Stat(file); err != nil || info.Mode() != 0o755 {
-		t.Errorf("the script is not executable: %v, %v", info, err)
+}
+
+func TestSetupGoesToAndFromTheLastRelease(t *testing.T) {
+	fresh, b := newSetupBoard(t), newSetupBoard(t)
+	fresh.update("")
+	b.update(testbuild.LastRelease)
+	released := b.files()
+	write(t, b.root+"/state/locked-out", "x", 0o600)
+	for _, step := range []struct{ commit, want string }{{"", fresh.files()}, {testbuild.LastRelease, released}, {"", fresh.files()}} {
+		if edited := b.update(step.commit); edited != "" || b.files() != step.want {
+			t.Fatalf("with %q, %q count as edited, and the board has:\n%s\nwant:\n%s", step.commit, edited, b.files(), step.want)
+		}
+	}
+	if read(t, b.root+"/var/lib/muster-postgresql/locked-out") != "x" || exists(b.root+"/state/no-dumps") {
+		t.Error("the service would end all sessions again, or save no dumps")
 	}
 }
 
-func TestSetupMigratesOnlyItsOwnLinesOfTheConfiguration(t *testing.T) {
-	need(t, "git", "openssl")
-	const path = "/etc/patroni/config.yml"
-	released := cardOfRelease(t, "920c247", path)
-	for name, c := range map[string]struct {
-		old, edit string
-		kept      bool
-	}{
-		"another setting":    {"    ttl: 20\n", "    ttl: 30\n    synchronous_mode: true\n", false},
-		"another rule":       {"all all peer\n", "all all peer\n    - host shop app 10.1.0.0/16 md5\n", false},
-		"another parameter":  {"1GB}", "1GB, shared_buffers: 1GB}", true},
-		"another subnet":     {"all all samenet", "all all 10.0.0.0/8", true},
-		"an own pre_promote": {"  pg_hba:", "  pre_promote: /opt/fence\n  pg_hba:", true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			b := newSetupBoard(t)
-			before := strings.Replace(released, c.old, c.edit, 1)
-			write(t, b.root+path, before, 0o640)
-			edited := b.does("update_config")
-			after := read(t, b.root+path)
-			if (after == before) != c.kept || (edited == path) != c.kept || !strings.Contains(after, c.edit) {
-				t.Fatalf("%q is reported, and the configuration is\n%s", edited, after)
-			}
-			secured := after
-			if c.kept {
-				secured = read(t, b.root+path+".new")
-			}
-			if !strings.Contains(secured, "hostssl all all") || !strings.Contains(secured, `ssl: "on"`) {
-				t.Errorf("the new configuration lacks TLS:\n%s", secured)
-			}
-
-			// The owner takes the change back, or declines it.
-			write(t, b.root+path, before, 0o640)
-			run(t, nil, "rm", "-f", b.root+path+".new")
-			if edited := b.does("update_config"); edited != "" || read(t, b.root+path) != before {
-				t.Errorf("the migration is repeated, and reports %q", edited)
-			}
-		})
+func TestSetupKeepsTheOwnersEdits(t *testing.T) {
+	const (
+		units  = "/etc/systemd/system/"
+		script = "/usr/local/sbin/muster-postgresql"
+	)
+	b := newSetupBoard(t)
+	b.update(testbuild.LastRelease)
+	for _, path := range []string{script, units + "muster-dump.timer", units + "patroni.service.d/muster.conf"} {
+		write(t, b.root+path, read(t, b.root+path)+"# mine\n", 0o644)
 	}
-}
-
-// The tables are in Python, like the code that they test.
-func TestPostgreSQLDecisions(t *testing.T) {
-	need(t, "python3")
-	library, err := filepath.Abs("applications/postgresql/lib")
-	if err != nil {
-		t.Fatal(err)
+	write(t, b.root+"/disabled", "", 0o644)
+	for range 2 {
+		if edited := b.update(""); edited != script+".edited\n"+units+"muster-dump.timer.edited" {
+			t.Fatalf("these are reported: %q", edited)
+		}
 	}
-	run(t, []string{"PYTHONPATH=" + library}, "python3", "-B", "postgresql_decisions_test.py")
+	own := read(t, b.root+units+"patroni.service.d/muster-own.conf")
+	if !strings.Contains(read(t, b.root+script+".edited"), "mine") || !strings.Contains(own, "mine") || strings.Contains(own, "muster-replica") {
+		t.Errorf("the edits are lost, or Patroni still needs the old script:\n%s", own)
+	}
+	if info, err := os.Stat(b.root + script); err != nil || info.Mode() != 0o755 || !exists(b.root+"/state/no-dumps") {
+		t.Errorf("the guard is not executable, or the dumps are turned on again: %v, %v", info, err)
+	}
+	run(t, nil, "sh", "-c", `find "$0" -name '*.edited' -delete`, b.root)
+	if edited := b.update(""); edited != "" {
+		t.Errorf("after their deletion, these are reported: %q", edited)
+	}
 }

@@ -42,6 +42,18 @@ func (i *Issuer) Password(name string) string {
 	}
 }
 
+// KeptPassword returns the password of an application whose certificate this board keeps, or "". A revocation ends that.
+func (i *Issuer) KeptPassword(name string) string {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	for _, k := range i.record.Kept {
+		if k.Name == name {
+			return k.Password
+		}
+	}
+	return ""
+}
+
 // CheckLimit returns a refusal if the fleet has too many certificates for [Issuer.Issue] to add this one.
 func (i *Issuer) CheckLimit(app control.Application) error {
 	i.mu.Lock()

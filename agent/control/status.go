@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"muster/agent/postgresql/decision"
 	"muster/bootstrap"
 	"muster/internal/problem"
 )
@@ -32,6 +33,8 @@ type Status struct {
 	Capacity   *Capacity    `json:"capacity"` // nil if no member's memory size is known
 	Checks     []Check      `json:"checks,omitempty"`
 	Alert      *Alert       `json:"alert,omitempty"` // nil unless alert.ping is set
+	// PostgreSQL is nil unless Muster has set that application up.
+	PostgreSQL *decision.Summary `json:"postgresql"`
 }
 
 // Check counts the boards on which a URL of rollout.checks passes.

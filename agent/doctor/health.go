@@ -16,11 +16,12 @@ func healthOf(f fleet, d Diagnosis) control.Health {
 	if problems := d.Problems(); len(problems) > 0 {
 		first = problems[0]
 	}
-	for _, x := range d.Problems() { // these matter more than the fault behind them
-		if isBroken(x) && slices.Contains([]string{problem.LostWrites.ID, problem.ApplicationDown.ID, problem.RolloutHalted.ID}, x.ID) {
-			first = x
-			break
-		}
+	if x, found := consequence(d.Problems()); found {
+		first = x
+	}
+	stillWork := "Writes still work"
+	if !sqlWritesWork(f) {
+		stillWork = "etcd still works"
 	}
 	health := func(otherwise control.Level, text string) control.Health {
 		return control.Health{Level: cmp.Or(control.Level(first.Grade), otherwise), Text: text}
@@ -55,17 +56,45 @@ func healthOf(f fleet, d Diagnosis) control.Health {
 		len(f.where(f.mayVote)) >= s.Fleet.Voters:
 		return health("", "etcd is healthy, but "+first.clause())
 	case first.Grade != "":
-		return health("", "Writes still work, but "+first.clause())
+		return health("", stillWork+", but "+first.clause())
 	case s.Margin.MayFail == nil:
-		return health(control.LevelUnknown, "Writes still work, but the cluster's fault tolerance is unknown")
+		return health(control.LevelUnknown, stillWork+", but the cluster's fault tolerance is unknown")
 	case len(unknown) > 0:
-		return health(control.LevelUnknown, "Writes still work, but "+subject(unknown, " is", " are")+" in an unknown state")
+		return health(control.LevelUnknown, stillWork+", but "+subject(unknown, " is", " are")+" in an unknown state")
+	case s.PostgreSQL != nil && s.PostgreSQL.Busy != "":
+		return health(control.LevelBusy, "etcd works, and "+s.PostgreSQL.Busy)
 	case activity(f) != "":
 		return health(control.LevelBusy, "Writes work, and "+activity(f))
 	case f.unasked: // the other boards were not probed
 		return health(control.LevelOK, "All is well (reported by "+cmp.Or(s.Board.Name, "this board")+")")
 	}
 	return health(control.LevelOK, "All is well")
+}
+
+// sqlWritesWork is also false in the seconds before gossip misses a board that PostgreSQL needs, when only its etcd
+// member is known to be down.
+func sqlWritesWork(f fleet) bool {
+	if f.status == nil || f.status.PostgreSQL == nil {
+		return true
+	}
+	database := f.status.PostgreSQL
+	isUp := func(name string) bool { return !slices.Contains(f.status.Margin.Down, name) }
+	if len(database.Synchronous) > 0 && !slices.ContainsFunc(database.Synchronous, isUp) {
+		return false
+	}
+	return database.TakesWrites() && isUp(control.Known(database.Primary))
+}
+
+// consequence returns a broken problem that matters more than the fault behind it. PostgreSQL's own verdict says more
+// than the check of its URL.
+func consequence(problems []Finding) (Finding, bool) {
+	for _, ids := range [][]string{{problem.NoPrimary.ID, problem.WritesFail.ID, problem.DatabaseFull.ID},
+		{problem.LostWrites.ID, problem.ApplicationDown.ID, problem.RolloutHalted.ID, problem.SingleCopy.ID}} {
+		if i := slices.IndexFunc(problems, func(x Finding) bool { return isBroken(x) && slices.Contains(ids, x.ID) }); i >= 0 {
+			return problems[i], true
+		}
+	}
+	return Finding{}, false
 }
 
 // awaitsFirstLeader reports whether a status without a quorum and without an outage is that of a normal first start.

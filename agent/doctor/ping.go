@@ -34,6 +34,9 @@ func WhyNoPing(s control.Status) string {
 	if ids := brokenIDs(d); len(ids) > 0 {
 		return "something is broken (" + strings.Join(ids, ", ") + ")"
 	}
+	if s.PostgreSQL.FailsWrites() {
+		return "PostgreSQL does not take writes"
+	}
 	if d.Health.Level == control.LevelUnknown || s.Members == nil {
 		return "the fleet's health is not known"
 	}

@@ -115,8 +115,8 @@ func TestASharedRemedyIsForTheBoardAtFault(t *testing.T) {
 func TestHeadlineForAnotherBoardsSetup(t *testing.T) {
 	for kind, want := range map[*problem.Kind]control.Health{
 		problem.SetupStopped: {Level: "weak", Text: "etcd is healthy, but the application's setup has stopped on pi-2"},
-		problem.PrimaryWithheld: {Level: "broken", Text: "etcd is healthy, but pi-2 reports that PostgreSQL has no " +
-			"primary until all boards have compared their data"},
+		problem.DumpOverdue: {Level: "weak", Text: "etcd is healthy, but pi-2 has not saved a dump of PostgreSQL for more " +
+			"than two days"},
 	} {
 		s := healthy(3).status()
 		s.Boards[1].Warning = &control.SharedWarning{ID: kind.ID, Grade: kind.Grade}

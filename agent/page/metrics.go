@@ -119,6 +119,17 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 	f.backups(gauge)
 	f.rollout(gauge)
 	f.capacity(gauge)
+	f.postgresql(gauge)
+}
+
+func (f figures) postgresql(gauge sample) {
+	s := f.status.PostgreSQL
+	if s == nil || !s.Exists || s.Writable == nil {
+		return
+	}
+	gauge("postgresql_writable", "1 while PostgreSQL's primary takes writes, 0 otherwise.", truth(*s.Writable))
+	gauge("postgresql_synchronous", "Number of online replicas that confirm PostgreSQL's commits.", float64(len(s.Synchronous)))
+	gauge("postgresql_streaming", "Number of online replicas that stream from PostgreSQL's primary.", float64(len(s.Streaming)))
 }
 
 // sharedWarnings are the worst warning of each board, so that scraping one board covers the fleet.

@@ -140,6 +140,13 @@ func figuresOf(s control.Status) []figure {
 	case !*q:
 		return []figure{{"Writes", "cannot reach a quorum", "gone"}, margin, boards}
 	}
+	if database := s.PostgreSQL; database != nil {
+		sql := figure{Name: "PostgreSQL", Text: database.String()}
+		if database.FailsWrites() {
+			sql.Class = "gone"
+		}
+		return []figure{{"etcd's writes", "working", "well"}, sql, margin, boards}
+	}
 	return []figure{{"Writes", "working", "well"}, margin, boards}
 }
 

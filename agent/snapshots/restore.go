@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/postgresql/decision"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -271,8 +272,12 @@ func (x *restorer) expired(ctx context.Context, d difference) (bool, error) {
 	return !lives, nil
 }
 
-// selects reports whether a difference is within the limits of --after, and of an undo.
+// selects reports whether a difference is within the limits of --after, and of an undo. PostgreSQL's seal is never
+// restored: see [restorer.breakSeal].
 func (x *restorer) selects(d difference) bool {
+	if string(told(d).Key) == decision.SealKey {
+		return false
+	}
 	return told(d).After(x.Request.After) && (x.undone == nil || x.undone.caused(d))
 }
 

@@ -80,6 +80,9 @@ func (x *restorer) writePlan(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if err := x.breakSeal(ctx, batch); err != nil {
+			return err
+		}
 		writes, err := x.withLeases(ctx, batch, leases)
 		if err != nil {
 			return err

@@ -35,6 +35,8 @@ type ClientConfig struct {
 	// CA, Cert and Key are PEM files, all or none. Cert and Key are read again at
 	// each handshake.
 	CA, Cert, Key string
+	// User and Password are for a certificate that names no user. Dial logs in with them, and so waits for a member.
+	User, Password string
 	// Route leads to the members; nil means directly. It lengthens the two defaults below, see [Route.Timeout].
 	Route Route
 	// DialTimeout bounds one attempt to connect; 0 means 2 s.
@@ -108,6 +110,8 @@ func Dial(cfg ClientConfig) (*Client, error) {
 	c, err := clientv3.New(clientv3.Config{
 		Endpoints:          cfg.Endpoints,
 		TLS:                t,
+		Username:           cfg.User,
+		Password:           cfg.Password,
 		Logger:             zap.NewNop(),
 		MaxCallSendMsgSize: maxSendBytes,
 		// A board that lost its power leaves a connection that looks alive;

@@ -14,7 +14,8 @@ import (
 // pure lists the packages that do no I/O and start no goroutines. They may import only each other and the standard
 // library, apart from the packages in impure.
 var pure = []string{
-	"agent/internal/rollouts/decision", "bootstrap", "bootstrap/founding", "bootstrap/judge", "internal/blame",
+	"agent/internal/rollouts/decision", "agent/postgresql/decision",
+	"bootstrap", "bootstrap/founding", "bootstrap/judge", "internal/blame",
 	"internal/environ", "internal/format", "internal/packetloss",
 	"internal/plain", "internal/problem", "internal/quote", "internal/release", "internal/rollout", "internal/settings",
 	"internal/spelling", "internal/wording",
@@ -43,7 +44,8 @@ var onlyIn = map[string][]string{
 	"github.com/hashicorp/memberlist": {"discovery"},
 	"github.com/hashicorp/mdns":       {"discovery"},
 	"github.com/vishvananda/netlink":  {"discovery", "agent/endpoint", "agent/hardware"},
-	"gopkg.in/yaml.v3":                {"profiles", "cmd/agent/internal/card"},
+	"gopkg.in/yaml.v3":                {"profiles", "cmd/agent/internal/card", "agent/postgresql"},
+	"github.com/jackc/":               {"agent/postgresql"},
 	"github.com/kardianos/service":    {"systemd"},
 	"github.com/coreos/go-systemd":    {"systemd"},
 	"github.com/prometheus/":          {"agent/page", "bootstrap/etcd"},

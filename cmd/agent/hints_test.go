@@ -226,7 +226,7 @@ func (b *hintBoard) fill(command string) string {
 		{`--revision (%[sd]|N)`, "--revision 2"},
 		{`--for` + hole, "--for " + b.user},
 		{`--user (ADMIN|root)`, "--user admin:word"},
-		{`(forget|expel) %s`, "$1 BOARD"},
+		{`(forget|expel|/promote) %s`, "$1 BOARD"},
 		{`--resume` + hole, "--resume restore-x"},
 		{`--role PREFIX`, "--role kept"},
 		{`--dismiss` + hole, "--dismiss ARCHIVE"},

@@ -48,13 +48,16 @@ type cardOwner struct {
 }
 
 // newCardOwner has n boards that are off, and a laptop on which `make build deb` and `sudo make install` have run.
-func newCardOwner(t *testing.T, n int) cardOwner {
+func newCardOwner(t *testing.T, n int) cardOwner { return newCardOwnerOn(t, n, stockSystem) }
+
+// newCardOwnerOn is for boards with another image.
+func newCardOwnerOn(t *testing.T, n int, system debian) cardOwner {
 	boards.Require(t, Needed())
 	recipe, err := os.ReadFile(filepath.Join(recipesDir, cardsRecipe))
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := New(t, n+1, Image{over: stockSystem})
+	f := New(t, n+1, Image{over: system})
 	o := cardOwner{t: t, fleet: f, laptop: f.Board(n + 1), boards: f.Boards()[:n], recipe: strings.NewReplacer(
 		"arm64", runtime.GOARCH, "amd64", runtime.GOARCH, "--boards 4", fmt.Sprint("--boards ", n),
 		"$ agent init", "$ agent init --no-passphrase", "$ agent card", "$ "+cardCommand+" --yes").Replace(string(recipe))}
@@ -133,7 +136,7 @@ func (o *cardOwner) prepare(commands []string) {
 func (o *cardOwner) preparePostgreSQL(edits ...string) (*packageSource, *notes) {
 	typed := o.commands(cardsSetup)
 	o.prepare(slices.Insert(slices.Clone(typed[:len(typed)-1]), len(typed)-2, edits...))
-	source := servePostgreSQL(o.t, o.fleet.lab, stockSystem)
+	source := servePostgreSQL(o.t, o.fleet.lab, o.boards[0].image.over)
 	for _, b := range o.boards {
 		o.flash(b)
 	}

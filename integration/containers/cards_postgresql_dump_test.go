@@ -1,6 +1,7 @@
 package containers
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -44,13 +45,10 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 	}
 	must(t, b, "sh", "-c", "test -d /var/lib/postgresql/*/patroni.unfinished")
 
-	// dump stands for the timer, a day later.
 	dump := func(want string) {
 		t.Helper()
-		_, _, _ = b.Exec(t.Context(), "sh", "-c", "touch -c -d yesterday "+dumpDir+"tried; systemctl start muster-dump")
-		if got := o.types(o.commands("Backups")[0]); !strings.Contains(got, "Z: "+want) {
-			t.Fatalf("the board reports %q, want %q", got, want)
-		}
+		must(t, b, "sh", "-c", "agent etcdctl del --prefix /cards/postgresql/dumps/; "+dumpAgain)
+		awaitPrinted(t, b, o.commands("Backups")[0], "Z: "+want)
 	}
 	dumps := func() string {
 		return must(t, b, "sh", "-c", "cd "+dumpDir+"; sha256sum *.gz; ls --hide=failed --hide=no-rows")
@@ -71,14 +69,15 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 	o.switchOn(b)
 	db.await("the rows after a power cut", "SELECT count(*) FROM notes", rows)
 	unchanged("a power cut", good)
-	must(t, b, "systemctl", "is-active", "muster-dump.timer", "muster-addresses")
+	must(t, b, "systemctl", "is-active", "muster-postgresql")
 	saved := o.commands("Clients")
 	o.types(append(saved, o.commands("Copy a dump")...)...)
 	o.types(append(saved, "dist/applications/postgresql/copy-dump named.sql.gz $(sed -n '/^host=/{s///p;q}' pg/pg_service.conf)",
 		"cmp pg/dump.sql.gz named.sql.gz")...)
 
-	b.WriteFile("/usr/local/bin/df", []byte("#!/bin/sh\necho size avail; echo 16000000 16000000\n"), 0o755)
-	dump("not saved: the dump needs more than the 1000000 bytes")
+	emptyCard := fillCard(t, b, 259)
+	dump("not saved: the dump needs more than the ")
+	emptyCard()
 	must(t, b, "touch", "--date=90 days ago", dumpDir+"newest.sql.gz")
 	o.awaitStatus("90 days old, and the last attempt was not saved: the dump needs more")
 	if _, err := o.try(t.Context(), strings.Join(append(saved, o.commands("Copy a dump")...), "\n")); err == nil ||
@@ -86,7 +85,6 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 		t.Errorf("copying a stale dump gives %v", err)
 	}
 	o.types("PGSERVICEFILE=pg/pg_service.conf pg_dumpall -d service=main | grep -q '^COPY public.notes'") // the hint
-	must(t, b, "rm", "/usr/local/bin/df")
 	unchanged("a dump that is too large", good)
 	o.types(db.command("TRUNCATE notes"))
 	dump("not saved: the databases have no rows")
@@ -94,9 +92,6 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 	o.awaitStatus("^All is well")
 	db.add("in an emptied table", 0)
 	dump("saved")
-	small := dumps()
-	must(t, b, "systemctl", "start", "muster-dump")
-	unchanged("a second run in a day", small)
 	dump("saved")
 	if copied := strings.Fields(o.types("sha256sum pg/dump.sql.gz"))[0]; !strings.Contains(dumps(), copied+"  largest.sql.gz") {
 		t.Fatalf("small dumps have pushed out %s:\n%s", copied, dumps())
@@ -110,19 +105,19 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 	b.PowerCut()
 	o.flash(b)
 	o.switchOn(b)
-	o.awaitProgress(1, "starting Patroni: ")
+	o.awaitProgress(1, "waiting for the primary")
 	must(t, b, "agent", "etcdctl", "del", "/service/main/leader")
 	o.awaitProgress(1, "waiting for a board that has the database")
-	if _, err := try(t.Context(), b, "systemctl", "is-active", "patroni"); err == nil {
+	if _, err := try(t.Context(), b, "pgrep", "--exact", "patroni"); err == nil {
 		t.Error("Patroni runs without a database or a primary, and could create a database without the founder's lease")
 	}
 	restore := o.commands("Restore a dump")
-	// Meanwhile the setup sleeps, as if a power cut had ended a copy and the card came back after the owner's command.
-	stopServiceProcesses(t, b, "muster-setup")
+	// Meanwhile the service sleeps, as if a power cut had ended a copy and the card came back after the owner's command.
+	stopServiceProcesses(t, b, "muster-postgresql")
 	must(t, b, "runuser", "--user=postgres", "--", "sh", "-ec",
 		`cd; data=$(ls /usr/lib/postgresql)/patroni; mkdir -p "$data/global"; echo >"$data/backup_label"`)
 	o.types(restore[1])
-	must(t, b, "systemctl", "kill", "--signal=CONT", "muster-setup")
+	must(t, b, "systemctl", "kill", "--signal=CONT", "muster-postgresql")
 	o.awaitProgress(1, setupFinished)
 	if got := o.types("gunzip <pg/dump.sql.gz | grep -E '^(CREATE|ALTER) ROLE' | cut -d ' ' -f 3"); got != "app;\napp" {
 		t.Errorf("the dump would change the roles %q", got)
@@ -130,4 +125,13 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 	db.await("the new database", "SELECT 1", 1)
 	o.types(append(saved, restore[0], "psql 'service=main user=app password=own dbname=shop' -c 'CREATE TABLE t ()'")...)
 	db.await("the restored rows", "SELECT count(DISTINCT note) FROM notes", rows)
+}
+
+// fillCard leaves so many megabytes free on a board's card, until the result is called.
+func fillCard(t *testing.T, b *Board, megabytes int) (empty func()) {
+	t.Helper()
+	const filler = "/var/tmp/filler"
+	b.findInit()
+	must(t, b, "sh", "-c", fmt.Sprintf("fallocate -l $(($(df -BM --output=avail / | tail -1 | tr -d M) - %d))M %s", megabytes, filler))
+	return func() { must(t, b, "rm", filler) }
 }

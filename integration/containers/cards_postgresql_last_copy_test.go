@@ -32,30 +32,27 @@ func TestCardsPostgreSQLLastCopy(t *testing.T) {
 	for _, b := range o.boards {
 		b.WriteFile("/etc/patroni_env.conf", []byte("PATRONI_POSTGRESQL_BIN_PG_BASEBACKUP=/usr/local/bin/slow-copy\n"), 0o644)
 		b.WriteFile("/usr/local/bin/slow-copy", []byte(slowBaseBackup), 0o755)
+		b.GiveCard()
 	}
 	o.mixCards(o.boards[:2], o.boards[2])
 	o.types(db.firstWrite)
 	db.add("on old and new cards", 2)
-	for _, b := range o.boards {
-		must(t, b, "sh", "-ec", `sed -i 's/sleep 45/sleep 8/' /etc/systemd/system/muster-replica.service
-systemctl daemon-reload; systemctl restart muster-replica`)
-	}
 
 	primary := db.primary()
 	replicas := slices.DeleteFunc(slices.Clone(o.boards), func(b *Board) bool { return b == primary })
 	first, second := replicas[0], replicas[1]
 	for _, b := range replicas {
-		b.WriteFile("/usr/local/bin/df", []byte("#!/bin/sh\necho Avail; echo 1000\n"), 0o755)
 		b.WriteFile(slowCopies, nil, 0o644)
 	}
 	replicated := db.written
 	db.leaveBehind(replicas...)
+	emptyFirst, emptySecond := fillCard(t, first, 300), fillCard(t, second, 300)
 	for _, b := range replicas {
 		o.awaitReport(b, "has no room")
 	}
-	must(t, first, "rm", "/usr/local/bin/df")
+	emptyFirst()
 	o.awaitCopy(first)
-	must(t, second, "rm", "/usr/local/bin/df")
+	emptySecond()
 	o.awaitReport(second, "is waiting for "+cardNames(t, replicas)[0])
 
 	primary.PowerCut()
@@ -74,35 +71,44 @@ systemctl daemon-reload; systemctl restart muster-replica`)
 		t.Fatal("the primary is not the board that the owner chose")
 	}
 
-	// The replica streams through its invalid slot until the primary's script runs again.
-	must(t, first, "systemctl", "stop", "muster-replica")
+	// The replica streams through its invalid slot until the primary's service runs again.
+	must(t, first, "systemctl", "stop", "muster-postgresql")
 	db.leaveBehind(second)
 	db.add("after a whole copy", 1)
 	db.await("the slot has stayed invalid", invalidSlots+" AND active", 1)
-	must(t, first, "systemctl", "start", "muster-replica")
+	must(t, first, "systemctl", "start", "muster-postgresql")
 	db.await("the slot is renewed", invalidSlots, 0)
 	db.await("the new slot is in use", "SELECT count(*) FROM pg_replication_slots WHERE active AND wal_status = 'reserved'", 1)
 	db.add("through the new slot", 1)
-	o.awaitReport(second, "")
-	must(t, second, "sh", "-c", "! ls -d /var/lib/postgresql/*/patroni.*")
+	awaitShell(t, second, "! ls -d /var/lib/postgresql/*/patroni.{stale,replaced,kept}* | grep .")
 
-	// The owner overlooks the report, and lets the boards create an empty database.
+	// The owner overlooks the report, and deletes Patroni's keys. The databases outrank that.
 	second.WriteFile(slowCopies, nil, 0o644)
 	replicated = db.written
 	db.leaveBehind(second)
 	o.awaitCopy(second)
+	identifier := o.types("agent etcdctl get --print-value-only /service/main/initialize")
 	must(t, first, "systemctl", "stop", "patroni")
 	o.awaitReport(second, "there is no primary")
 	o.types(o.commands("Restore a dump")[1])
+	awaitPrinted(t, second, "agent etcdctl get /service/main/initialize", identifier)
+
+	// A new card creates an empty database only if the others show no sign of theirs.
+	for _, b := range replicas {
+		must(t, b, "sh", "-ec", "systemctl stop patroni muster-postgresql; systemctl restart muster; rm "+slowCopies+" || true")
+	}
+	o.types("agent wait --for writes", o.commands("Restore a dump")[1])
+	o.flash(primary)
+	o.switchOn(primary)
+	awaitOnCard(t, primary, setupDone)
 	db.await("the empty database", "SELECT count(*) FROM pg_tables WHERE tablename = 'notes'", 0)
 	reading := o.commands("Read a database that was kept")
-	dump, rejoin := strings.Join(reading[:4], "\n"), reading[0]+"\n"+reading[4]
-	directories := map[*Board]string{}
-	for b, name := range map[*Board]string{first: "patroni", second: "patroni.kept"} {
-		awaitShell(t, b, "ls -d /var/lib/postgresql/*/"+name)
-		kept := must(t, b, "sh", "-c", "ls -d /var/lib/postgresql/*/"+name)
+	dump := strings.Join(reading, "\n")
+	for _, b := range replicas {
+		must(t, b, "systemctl", "start", "patroni")
+		awaitShell(t, b, "ls -d /var/lib/postgresql/*/patroni.kept")
+		kept := must(t, b, "sh", "-c", "ls -d /var/lib/postgresql/*/patroni.kept")
 		o.awaitReport(b, "is not the fleet's current one in "+kept)
-		directories[b] = kept
 		must(t, b, "bash", "-ec", strings.Replace(dump, "DIRECTORY", kept, 1))
 		// The owner types the third command again, when the server has stopped.
 		_, _ = try(t.Context(), b, "bash", "-c", strings.Replace(reading[0], "DIRECTORY", kept, 1)+"\n"+reading[2])
@@ -111,12 +117,8 @@ systemctl daemon-reload; systemctl restart muster-replica`)
 	o.laptop.WriteFile("/root/pg/dump.sql.gz", onCard(t, second, "/root/kept.sql.gz"), 0o600)
 	o.types(append(o.commands("Clients"), o.commands("Restore a dump")[0])...)
 	db.await("the rows of the database that was kept", "SELECT count(*) FROM notes", replicated)
-
-	must(t, first, "rm", slowCopies)
-	must(t, first, "bash", "-ec", strings.Replace(rejoin, "DIRECTORY", directories[first], 1))
 	db.written = replicated
-	db.add("after the former primary has joined the new database", 1)
-	o.awaitReport(first, "is not the fleet's current one in "+directories[first]+".kept")
+	db.add("after the boards have joined the new database", 2)
 }
 
 // mixCards sets up the old boards with the user-data of 0.4.0, whose setup the package replaces. The late board then finds that it
@@ -134,7 +136,7 @@ rm "$0"; mkdir /usr/lib/postgresql/99
 	o.switchOn(o.boards...)
 	o.awaitProgress(len(old), setupFinished)
 	for _, b := range old {
-		must(t, b, "diff", "/usr/lib/muster/postgresql/sbin/muster-replica", "/usr/local/sbin")
+		must(t, b, "test", "!", "-e", "/usr/local/sbin/muster-replica")
 	}
 	must(t, late, "touch", "/dev/shm/go")
 	o.awaitProgress(1, "this card has PostgreSQL 99 and the fleet has "+must(t, old[0], "ls", "/usr/lib/postgresql"))
@@ -143,7 +145,7 @@ rm "$0"; mkdir /usr/lib/postgresql/99
 		must(t, old[0], "ls", "/usr/lib/postgresql"); got != want {
 		t.Errorf("the recorded version is %q, want %q", got, want)
 	}
-	must(t, late, "sh", "-ec", "test ! -e /var/lib/postgresql/99; rmdir /usr/lib/postgresql/99; systemctl restart muster-setup")
+	must(t, late, "sh", "-ec", "test ! -e /var/lib/postgresql/99; rmdir /usr/lib/postgresql/99; systemctl restart muster-postgresql")
 	o.awaitProgress(len(o.boards), setupFinished)
 }
 
@@ -172,13 +174,13 @@ func (n *notes) leaveBehind(replicas ...*Board) {
 	}
 }
 
-// awaitReport waits until the board's report has these words, or until it has no report if there are none.
+// awaitReport waits until the board's report has these words.
 func (o cardOwner) awaitReport(b *Board, words string) {
 	o.t.Helper()
 	name := cardNames(o.t, []*Board{b})[0]
 	outside.Eventually(o.t, fmt.Sprintf("%s reports %q", name, words), takeOver, func(ctx context.Context) error {
 		report, err := o.try(ctx, o.commands("If the primary is lost")[0]+name)
-		if err == nil && (!strings.Contains(report, words) || words == "" && report != "") {
+		if err == nil && !strings.Contains(report, words) {
 			return fmt.Errorf("it reports %q", report)
 		}
 		return err

@@ -40,7 +40,6 @@ func TestCardsPostgreSQLStaleReplica(t *testing.T) {
 	replica := o.boards[(slices.Index(o.boards, primary)+1)%3]
 	awaitOnCard(t, replica, "/var/lib/muster/checks.json")
 	must(t, replica, "touch", "/var/lib/postgresql/hold")
-	must(t, replica, "systemctl", "disable", "muster-replica") // so that the stale replica can be seen
 	replica.PowerCut()
 	db.outrun()
 	db.add("while a replica is off", 1)
@@ -50,11 +49,7 @@ func TestCardsPostgreSQLStaleReplica(t *testing.T) {
 		return err
 	})
 	o.awaitStatus("started to fail")
-	_, _ = try(t.Context(), replica, "systemctl", "start", "muster-dump")
-	if got := o.types(o.commands("Backups")[0]); !strings.Contains(got, "far behind the primary") {
-		t.Errorf("the stale replica reports the dump %q", got)
-	}
-	must(t, replica, "systemctl", "enable", "--now", "muster-replica")
+	awaitPrinted(t, replica, dumpAgain+"; "+o.commands("Backups")[0], "far behind the primary")
 	awaitHeld(t, replica)
 	replica.PowerCut()
 	o.switchOn(replica)
@@ -85,7 +80,8 @@ func TestCardsPostgreSQLStaleReplica(t *testing.T) {
 func (n *notes) outrun() {
 	o := n.owner
 	o.t.Helper()
-	o.types(n.command("ALTER SYSTEM SET max_slot_wal_keep_size = '128MB'"), n.command("SELECT pg_reload_conf()"))
+	o.types(n.command("ALTER SYSTEM SET max_slot_wal_keep_size = '128MB'"), n.command("ALTER SYSTEM SET wal_keep_size = '128MB'"),
+		n.command("SELECT pg_reload_conf()"))
 	n.await("the earlier notes", "SELECT count(*) FROM notes", n.written)
 	const segments = 12
 	o.types(n.command(strings.Repeat("INSERT INTO notes VALUES ('missed'); SELECT pg_switch_wal();", segments)),

@@ -105,7 +105,7 @@ func (n *notes) upgradeUnderWrites() {
 	n.awaitSynchronous()
 	n.await("the replicas use TLS", "SELECT count(*) FROM pg_stat_replication JOIN pg_stat_ssl USING (pid) WHERE ssl", 3)
 	for _, b := range o.boards {
-		must(t, b, "diff", "/usr/lib/muster/postgresql/sbin/muster-replica", "/usr/local/sbin")
+		awaitShell(t, b, "test ! -e /usr/local/sbin/muster-replica")
 		awaitPrinted(t, b, "grep -o channel_binding /etc/patroni/config.yml", "channel_binding")
 	}
 	n.stopWriter()
@@ -120,8 +120,8 @@ func (n *notes) upgradeUnderWrites() {
 	}
 	o.types(fetchService + " | grep -x channel_binding=require")
 
-	o.awaitStatus("did not update edited files")
-	must(t, edited, "sh", "-ec", "grep =20min "+timer+"; rm "+timer+".new; systemctl start muster-setup")
+	o.awaitStatus("edited .* no longer run")
+	must(t, edited, "sh", "-ec", "grep =20min "+timer+".edited; rm "+timer+".edited; systemctl start muster-setup")
 	o.awaitStatus("^All is well")
 	n.awaitListed(o.boards)
 	n.add("after the upgrade", 3)
@@ -188,11 +188,6 @@ func (n *notes) leaveOnlyAnOutdatedReplica(all []*Board) (outdated *Board) {
 		}
 	}
 	n.add("while all replicas are off", 0)
-	eventually(o.t, "the seal has the last change", func(ctx context.Context) error {
-		_, err := o.try(ctx, `revision=$(agent etcdctl get /service/main/sync -w fields | sed -n 's/"ModRevision" : //p')
-agent etcdctl get /service/main/muster-seal | grep " $revision "`)
-		return err
-	})
 	must(o.t, primary, "systemctl", "stop", "patroni")
 	return outdated
 }
@@ -216,7 +211,7 @@ func (n *notes) bringBackAnOldSnapshot(command string, loseOne bool) {
 	o.runsCommand(command)
 	must(o.t, outdated, "systemctl", "start", "patroni")
 	o.awaitStatus("PostgreSQL has no primary")
-	awaitPrinted(o.t, outdated, "cat /run/muster-setup/primary", cardNames(o.t, []*Board{primary})[0])
+	o.awaitStatus("not running on " + cardNames(o.t, []*Board{primary})[0])
 	n.awaitRole(outdated, "t")
 	for _, b := range on {
 		must(o.t, b, "systemctl", "start", "patroni")

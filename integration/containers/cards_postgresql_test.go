@@ -30,6 +30,8 @@ rm "$0"
 touch /held
 sleep 1000
 `
+	// dumpAgain makes the service dump as if a day had passed.
+	dumpAgain = "touch -c -d yesterday " + dumpDir + "tried; systemctl reload muster-postgresql"
 	// holdCopy stops the first start of Patroni, and leaves a part of a database.
 	holdCopy = `[Service]
 ExecStartPre=sh -c 'cd /var/lib/postgresql; v=$(ls /usr/lib/postgresql); mkdir -p $v/patroni/global; echo $v >$v/patroni/PG_VERSION'
@@ -93,9 +95,6 @@ func TestCardsPostgreSQL(t *testing.T) {
 	db.add("with a late board that lost power twice", 3)
 
 	names := cardNames(t, o.boards)
-	for _, b := range o.boards {
-		must(t, b, "sed", "-i", `/^Randomized/d; s/=10min$/=1s/; s/=1h$/=10s\nAccuracySec=1s/`, "/etc/systemd/system/muster-dump.timer")
-	}
 	each(t, o.boards, (*Board).powerCut)
 	for _, b := range o.boards {
 		b.wired.SetAddress(netip.MustParsePrefix(fmt.Sprintf("10.77.8.%d/16", b.Index)))
@@ -150,15 +149,13 @@ func TestCardsPostgreSQL(t *testing.T) {
 	db.add("after the primary was expelled", 2)
 }
 
-// awaitTwoDumps wants each board's timer, which the test has sped up, to make a dump after the boot and a day later.
+// awaitTwoDumps wants each board to make a dump, and another a day later.
 func awaitTwoDumps(t *testing.T, on []*Board) {
 	t.Helper()
 	for _, b := range on {
-		awaitOnCard(t, b, dumpDir+"tried")
-		must(t, b, "touch", "--date=yesterday", dumpDir+"tried")
-	}
-	for _, b := range on {
-		awaitOnCard(t, b, dumpDir+"previous.sql.gz")
+		for _, name := range []string{"tried", "previous.sql.gz"} {
+			awaitShell(t, b, "test -e "+dumpDir+name+" || { "+dumpAgain+"; false; }")
+		}
 		must(t, b, "zgrep", "--quiet", "with a late board", dumpDir+"newest.sql.gz")
 	}
 }
@@ -239,7 +236,7 @@ func (n *notes) awaitNewPassword(old string) {
 		_, err := n.owner.try(ctx, fetchService+" >service; grep -q password= service; ! grep -q "+old+" service")
 		return err
 	})
-	n.await("the new password works", "SELECT count(*) FROM pg_stat_file('/var/lib/muster-setup/locked-out')", 1)
+	n.await("the new password works", "SELECT count(*) FROM pg_stat_file('/var/lib/muster-postgresql/locked-out')", 1)
 }
 
 func (n *notes) primary() *Board {
@@ -247,21 +244,23 @@ func (n *notes) primary() *Board {
 	return n.owner.boards[slices.IndexFunc(n.owner.boards, func(b *Board) bool { return b.Address() == address })]
 }
 
-// awaitSynchronous returns the replica that Patroni would promote, once there is one.
+// awaitSynchronous returns a replica that Patroni would promote, once there is one.
 func (n *notes) awaitSynchronous() (replica *Board) {
 	o := n.owner
 	o.t.Helper()
 	outside.Eventually(o.t, "a replica is synchronous", takeOver, func(ctx context.Context) error {
-		name, err := o.try(ctx, n.command("SELECT application_name FROM pg_stat_replication WHERE sync_state = 'sync'"))
+		found, err := o.try(ctx, n.command("SELECT application_name, host(client_addr) FROM pg_stat_replication "+
+			"WHERE sync_state IN ('sync', 'quorum') ORDER BY 1 LIMIT 1"))
 		if err != nil {
 			return err
 		}
-		at := slices.Index(cardNames(o.t, o.boards), name)
+		name, address, _ := strings.Cut(found, "|")
+		at := slices.IndexFunc(o.boards, func(b *Board) bool { return b.Address() == address })
 		if at < 0 {
-			return fmt.Errorf("the primary names %q", name)
+			return fmt.Errorf("the primary names %q", found)
 		}
 		replica = o.boards[at]
-		_, err = o.try(ctx, "agent etcdctl get /service/main/sync | grep 'sync_standby.: *."+name+"'")
+		_, err = o.try(ctx, "agent etcdctl get /service/main/sync | grep 'sync_standby.: *.[^\"]*"+name+"'")
 		return err
 	})
 	return replica

@@ -72,6 +72,11 @@ type Status struct {
 		What string     `json:"what"`
 		At   *time.Time `json:"at"`
 	} `json:"next"`
+	PostgreSQL *struct {
+		Primary     *string  `json:"primary"`
+		Synchronous []string `json:"synchronous"`
+		Streaming   []string `json:"streaming"`
+	} `json:"postgresql"`
 	Members []Member `json:"members"`
 	Boards  []struct {
 		ID        string  `json:"id"`

@@ -48,6 +48,9 @@ func Exchange(one, other string) error {
 	return unix.Renameat2(unix.AT_FDCWD, one, unix.AT_FDCWD, other, unix.RENAME_EXCHANGE)
 }
 
+// Allocate gives a file so many bytes on the disk, without writing them.
+func Allocate(f *os.File, size int64) error { return unix.Fallocate(int(f.Fd()), 0, 0, size) }
+
 // SyncData writes a file's data to the disk, as etcd does with its log.
 func SyncData(f *os.File) error { return unix.Fdatasync(int(f.Fd())) }
 

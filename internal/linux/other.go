@@ -26,6 +26,7 @@ func ClockSynchronized() bool                  { return false }
 func Dumpable() bool                           { return true }
 func BecomeSubreaper() error                   { return errors.ErrUnsupported }
 func Exchange(_, _ string) error               { return errors.ErrUnsupported }
+func Allocate(*os.File, int64) error           { return errors.ErrUnsupported }
 func SyncData(f *os.File) error                { return f.Sync() }
 func WriteOut(*os.File, int64, int64) error    { return errors.ErrUnsupported }
 func DropCache(*os.File)                       {}

@@ -269,7 +269,8 @@ func (v *View) status(answer clusterAnswer) control.Status {
 	health := bootstrap.Assess(v.State, v.rollCall(answer))
 	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(health),
 		Backup: v.backup(), Margin: marginOf(health.Margin, answer.quorum), Outage: v.outageOf(health.Outage),
-		Next: v.next(), LostWrites: v.lostWrites(), Capacity: v.capacity(), Checks: v.checks()}
+		Next: v.next(), LostWrites: v.lostWrites(), Capacity: v.capacity(), Checks: v.checks(),
+		PostgreSQL: v.PostgreSQL}
 	if v.Profile != nil {
 		out.Rollout = v.Rollout
 	}

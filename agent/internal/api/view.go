@@ -13,6 +13,7 @@ import (
 	"muster/agent/internal/probe"
 	"muster/agent/internal/resumable"
 	"muster/agent/internal/rotation"
+	"muster/agent/postgresql/decision"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -58,6 +59,7 @@ type View struct {
 	Gossip           *discovery.Gossip    // nil while it does not run
 	Ports            *probe.Ports         // nil without a fleet
 	Pinger           *alert.Pinger        // nil without alert.ping
+	PostgreSQL       *decision.Summary    // nil without that application
 	// Distress is where boards without an address call; the zero value without a fleet.
 	Distress distress.Channel
 }

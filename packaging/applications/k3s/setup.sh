@@ -6,8 +6,10 @@ foreign_installation() {
 }
 
 update() {
-  update_files
-  rm -f "$runtime/changed"
+  for unit in k3s-muster-ca.path k3s-muster-ca.service k3s.service.d/muster.conf; do
+    install_file "systemd/$unit" "/etc/systemd/system/$unit"
+  done
+  reload_units
 }
 
 set_up() {

@@ -42,6 +42,7 @@ func (g *Group) rebootFromLaptop(ctx context.Context, o allOptions) error {
 	if reboot.StopsCluster(before.Status) {
 		question = "This board will reboot. The cluster will be unavailable until it is back, because it is the only voter."
 	}
+	question += output.HandOverText(before.Status)
 	if err := r.Perform(ctx, o.start.yes, question, limit, func(now control.ActionState) bool {
 		return now.Target.Boot != before.Target.Boot && (output.Placed(now.Status) || !output.Placed(before.Status))
 	}); err != nil {

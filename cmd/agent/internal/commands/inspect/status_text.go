@@ -126,6 +126,7 @@ func (l statusLayout) summary(s control.Status) string {
 	}
 	field("Database:", databaseText(s))
 	field("Backups:", backupSummary(s.BackupAge))
+	field("SQL:", postgresqlText(s))
 	var checks []string
 	for _, c := range s.Checks {
 		text := fmt.Sprintf("%s passes on %d of %s", c.URL, c.Passing, output.Count(c.Boards, "board"))
@@ -137,6 +138,16 @@ func (l statusLayout) summary(s control.Status) string {
 	field("Checks:", strings.Join(checks, ", "))
 	field("Alarm:", output.AlertText(s.Alert))
 	return b.String()
+}
+
+func postgresqlText(s control.Status) string {
+	switch {
+	case s.PostgreSQL == nil:
+		return ""
+	case s.PostgreSQL.Primary == nil:
+		return "PostgreSQL: " + s.PostgreSQL.String()
+	}
+	return "PostgreSQL's " + s.PostgreSQL.String()
 }
 
 // databaseText compares the largest member's database with the limit that it would reach first.

@@ -67,6 +67,9 @@ func (g *Group) leave(ctx context.Context, o boardOptions) error {
 		say("This board has already left the fleet")
 		return g.stayOut(ctx, service, say)
 	}
+	if err := checkDatabaseMayLose(before); err != nil {
+		return err
+	}
 	announce, err := g.ConfirmOperation(ctx, o.Yes, leaveText(before))
 	if err != nil {
 		return err
@@ -103,7 +106,8 @@ func leaveText(s control.Status) string {
 	if seats := output.SeatCount(s); seats != "" {
 		cluster += " (" + seats + ")"
 	}
-	return output.ThisBoard(s) + " " + does + cluster + ". It will not rejoin automatically."
+	return output.ThisBoard(s) + " " + does + cluster + ". It will not rejoin automatically." +
+		output.HandOverText(s)
 }
 
 // requestLeave asks the board to leave, unless it is already leaving, and follows it to the end. begun reports whether
@@ -149,6 +153,7 @@ func (g *Group) stayOut(ctx context.Context, service bool, say func(string)) err
 	}
 	_, err := g.Service.Disable(ctx)
 	if err == nil {
+		awaitDatabase(ctx, say)
 		err = g.Service.Stop(ctx)
 	}
 	if err != nil {

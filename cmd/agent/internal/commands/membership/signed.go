@@ -69,6 +69,9 @@ func (g *Group) leaveFromLaptop(ctx context.Context, o boardOptions) error {
 	if err != nil {
 		return err
 	}
+	if err := checkDatabaseMayLose(r.Before.Status); err != nil {
+		return err
+	}
 	err = r.Perform(ctx, o.Yes, leaveText(r.Before.Status), o.Timeout,
 		func(s control.ActionState) bool { return output.HasLeft(s.Status) })
 	if err != nil {
@@ -83,6 +86,9 @@ func (g *Group) leaveFromLaptop(ctx context.Context, o boardOptions) error {
 	} else if err := g.forgetOnceStopped(ctx, r.Before.Target.Board); err != nil {
 		text = fmt.Sprintf("This board has left the fleet, but is still listed: %s. Run %s later.",
 			problem.Of(err).Fault, later)
+	}
+	if r.Before.Status.PostgreSQL != nil {
+		text += "\n" + cardHasRows
 	}
 	// A rotation would hand the new secret to that card. The ID works after the name is forgotten.
 	return r.Say(text + "\nIts SD card still holds the fleet's secret. Erase the card before you give it away, or " +

@@ -33,12 +33,14 @@ type Host struct {
 	Root     string       // of the file system with dpkg's locks; "" is /
 	Flush    func() error // waits until the system's files are on the disk
 	Shutdown func(ctx context.Context, poweroff bool) error
+	Database func() Database // nil, or returns nil, on a board without PostgreSQL
 }
 
 // ThisHost returns the real host.
 func ThisHost() Host {
 	return Host{Booted: systemd.Booted, Required: rebootRequired, ClockSet: systemd.ClockSet,
 		Shutdown: systemd.Shutdown,
+		Database: localDatabase,
 		Flush:    func() error { return durable.FileSystems("/", "/etc", "/usr", "/var/lib", "/boot", "/boot/firmware") }}
 }
 
@@ -64,6 +66,7 @@ type Reboot struct {
 	Attach  func(*exec.Cmd) // gives Command its environment and streams
 
 	attempt  trial.Attempt
+	database Database // nil unless it was asked to hand its role over
 	dpkg     dpkgLocks
 	policy   rebootPolicy // IfRequired
 	deadline time.Time    // zero: none
@@ -188,6 +191,9 @@ func (r *Reboot) lead(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := r.handOver(ctx); err != nil {
+		return err
+	}
 	if err := r.await(ctx, rollout.StageLeave, func(p rollout.Reply) bool { return p.Spared }); err != nil {
 		return err
 	}
@@ -297,6 +303,7 @@ const lastWords = 10 * time.Second
 func (r *Reboot) giveUp(ctx context.Context, cause error) error {
 	ctx, cancel := context.WithTimeout(ctx, lastWords)
 	defer cancel()
+	r.takeBack(ctx)
 	stage := rollout.StageWithdraw
 	if r.changed {
 		stage = rollout.StageHalt

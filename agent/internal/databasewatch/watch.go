@@ -1,0 +1,245 @@
+// Package databasewatch is the agent's side of the PostgreSQL that Muster sets up. It tells this board's service about the
+// fleet, passes the service's report on to the other boards, and keeps the verdict that the status shows.
+//
+// Reports travel as messages, and not through etcd, where a restore would bring old ones back.
+package databasewatch
+
+import (
+	"context"
+	"reflect"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"muster/agent/internal/monitor"
+	"muster/agent/internal/peer"
+	"muster/agent/internal/wake"
+	"muster/agent/postgresql"
+	"muster/agent/postgresql/decision"
+)
+
+const (
+	stepEvery = 2 * time.Second
+	// A report is sent when it changes, and repeated in case it was lost. One that is not repeated expires, because its
+	// board may run an older version by now.
+	repeatEvery    = 20 * time.Second
+	reportLifetime = 70 * time.Second
+	// informedAfter is the time in which a new agent meets the online boards, and gets their answers.
+	informedAfter = 10 * time.Second
+)
+
+// Message carries a board's report.
+type Message struct {
+	Report decision.Report `json:"report"`
+	// Ask is set while the sender has no report of the receiver, which then sends its own at once.
+	Ask bool `json:"ask,omitempty"`
+}
+
+// Messages is the kind of [Message].
+var Messages = func() peer.Kind[Message] {
+	kind := peer.Named[Message]("postgresql")
+	kind.Printable = true
+	return kind
+}()
+
+// Surroundings are what the agent's loop knows.
+type Surroundings struct {
+	Fleet  decision.Fleet // without reports
+	Target monitor.Target
+	// Password returns that of an etcd user whose certificate this board keeps, or "".
+	Password func(user string) string
+}
+
+// Config connects a Watch to the agent.
+type Config struct {
+	// Look reports false until the agent has decided for the first time.
+	Look func() (Surroundings, bool)
+	Tell func(board string, m Message)
+	// OwnsHost is false for an agent in a demo or a container, which does not answer for its host's PostgreSQL.
+	OwnsHost bool
+	Log      zerolog.Logger
+}
+
+// Watch follows the fleet's PostgreSQL. A nil Watch has no verdict.
+type Watch struct {
+	config  Config
+	service postgresql.Client
+	news    wake.Signal
+	verdict atomic.Pointer[decision.Verdict]
+	dump    atomic.Pointer[string]
+
+	mu    sync.Mutex
+	heard map[string]heard     // by board ID
+	told  map[string]time.Time // when each board last got this board's present report
+
+	started time.Time
+	own     *decision.Report
+	judged  decision.Fleet
+	keys    keyReader
+	timers  decision.Timers
+	login   loginKeeper
+}
+
+type heard struct {
+	report decision.Report
+	at     time.Time
+}
+
+// New returns a Watch, which does nothing until [Watch.Run] is called.
+func New(c Config) *Watch {
+	return &Watch{config: c, service: postgresql.NewClient(), news: wake.New(), heard: map[string]heard{},
+		told: map[string]time.Time{}}
+}
+
+// Verdict returns how healthy the fleet's PostgreSQL is.
+func (w *Watch) Verdict() decision.Verdict {
+	if w == nil || w.verdict.Load() == nil {
+		return decision.Verdict{}
+	}
+	return *w.verdict.Load()
+}
+
+// OverdueDump describes this board's dump if it is overdue, and returns "" otherwise.
+func (w *Watch) OverdueDump() string {
+	if dump := w.dump.Load(); dump != nil {
+		return *dump
+	}
+	return ""
+}
+
+// Hear takes another board's report.
+func (w *Watch) Hear(from string, m Message) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	before, known := w.heard[from]
+	w.heard[from] = heard{m.Report, time.Now()}
+	if m.Ask {
+		delete(w.told, from)
+	}
+	if m.Ask || !known || !reflect.DeepEqual(before.report, m.Report) {
+		w.news.Send()
+	}
+}
+
+// Run works until ctx ends.
+func (w *Watch) Run(ctx context.Context) {
+	defer w.keys.close()
+	defer w.login.running.Wait()
+	for {
+		if s, known := w.config.Look(); known {
+			w.step(ctx, s)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-w.news:
+		case <-time.After(stepEvery):
+		}
+	}
+}
+
+func (w *Watch) step(ctx context.Context, s Surroundings) {
+	if w.started.IsZero() {
+		w.started = time.Now()
+	}
+	s.Fleet.Informed = time.Since(w.started) >= informedAfter
+	state := w.askService(ctx, w.withReports(s.Fleet))
+	if s.Fleet.Left {
+		w.verdict.Store(nil)
+		return
+	}
+	w.login.keep(ctx, s, state.Login, w.config.Log)
+	w.share(s.Fleet)
+	w.judge(ctx, w.withReports(s.Fleet), s.Target)
+}
+
+// askService updates this board's own report.
+func (w *Watch) askService(ctx context.Context, fleet decision.Fleet) (state postgresql.State) {
+	if !w.config.OwnsHost || !postgresql.Selected() {
+		w.own = nil
+		w.dump.Store(nil)
+		return state
+	}
+	state, err := w.service.Exchange(ctx, fleet)
+	if err != nil || state.Report.State == "" { // the service's first pass may not have ended yet
+		state.Report = decision.Report{State: decision.Installing}
+		if postgresql.SetupDone() {
+			state.Report.State = decision.Silent
+		}
+		if w.own != nil {
+			state.Report.Member = w.own.Member
+			state.Report.Database = w.own.Database
+		}
+	}
+	w.dump.Store(new(state.Report.Dump))
+	if !reflect.DeepEqual(w.own, &state.Report) {
+		w.own = &state.Report
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		clear(w.told)
+	}
+	return state
+}
+
+// withReports returns the fleet with the reports that this board has.
+func (w *Watch) withReports(fleet decision.Fleet) decision.Fleet {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	boards := make([]decision.Board, len(fleet.Boards))
+	for i, b := range fleet.Boards {
+		h, known := w.heard[b.ID]
+		switch {
+		case b.ID == fleet.Self:
+			b.Report = w.own
+		case known && !b.Online:
+			b.Report = &h.report
+			w.heard[b.ID] = heard{report: h.report} // it says nothing about the board when that returns
+		case known && time.Since(h.at) < reportLifetime:
+			b.Report = &h.report
+		}
+		boards[i] = b
+	}
+	fleet.Boards = boards
+	return fleet
+}
+
+func (w *Watch) share(fleet decision.Fleet) {
+	if w.own == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, b := range fleet.Boards {
+		if !b.Online {
+			delete(w.told, b.ID)
+		} else if b.ID != fleet.Self && time.Since(w.told[b.ID]) >= repeatEvery {
+			w.told[b.ID] = time.Now()
+			w.config.Tell(b.ID, Message{Report: *w.own, Ask: time.Since(w.heard[b.ID].at) >= reportLifetime})
+		}
+	}
+}
+
+func (w *Watch) judge(ctx context.Context, fleet decision.Fleet, target monitor.Target) {
+	before := w.Verdict()
+	keys := w.keys.read(ctx, target, w.readInterval(fleet, before, target))
+	w.judged = fleet
+	var verdict decision.Verdict
+	verdict, w.timers = decision.Judge(w.timers, fleet, keys, time.Now())
+	w.verdict.Store(&verdict)
+}
+
+// readInterval returns how old the keys may be. A fleet without any report still has to notice that a snapshot has
+// brought back the keys of a database that no board has.
+func (w *Watch) readInterval(fleet decision.Fleet, v decision.Verdict, target monitor.Target) time.Duration {
+	switch {
+	case v.Summary == nil && !fleet.HasReports() && target.Sparing:
+		return time.Hour
+	case v.Summary == nil && !fleet.HasReports():
+		return 5 * time.Minute
+	case v.Summary == nil || v.Summary.Busy != "" || len(v.Problems) > 0 || !reflect.DeepEqual(fleet, w.judged):
+		return 0
+	}
+	return 10 * time.Second
+}

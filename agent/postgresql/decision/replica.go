@@ -1,0 +1,108 @@
+package decision
+
+import (
+	"fmt"
+	"time"
+)
+
+// Patroni waits for ever with a replica whose WAL the primary has removed, or whose pg_rewind has failed. The service
+// does not look for these causes. It copies the database again whenever a replica makes no progress although the primary
+// accepts its logins. A needless copy is harmless, because the old database stays until the new one runs.
+
+const (
+	// stalledLimit is several loops of Patroni, in which it would have followed the primary or begun to rewind.
+	stalledLimit = 45 * time.Second
+	// startLimit is for a server that does not answer yet. It syncs all its files after a crash, and shows no progress.
+	startLimit = 2 * time.Minute
+)
+
+const newCard = "set this board up on another SD card, and keep this card until that has finished"
+
+// tendReplica is for a board that has a database while another board is the primary.
+func (p *pass) tendReplica() {
+	if p.streams() {
+		p.memory.stalled = since{}
+		p.memory.replacing = false
+		return
+	}
+	p.plan.AskSource = true
+	if p.Old.Exists && p.Server == nil {
+		p.plan.note = "has copied the database, but the new copy has not started. If this lasts, " + newCard
+	}
+	if p.memory.replacing || p.isStalled() {
+		p.copyAgain()
+	}
+}
+
+func (p *pass) isStalled() bool {
+	if !p.couldFollow() {
+		p.memory.stalled = since{}
+		return false
+	}
+	if p.Data.Identifier != "" && p.Data.Identifier != p.Source.Identifier {
+		return true // Patroni does not start on another database
+	}
+	if p.Server != nil {
+		return p.memory.stalled.lasted(fmt.Sprint(p.Server.Position, p.Server.Replayed), p.Now) >= stalledLimit
+	}
+	return p.memory.stalled.lasted("starting "+p.Patroni.Recovering, p.Now) >= startLimit
+}
+
+// couldFollow reports whether nothing but its own data keeps this board from streaming.
+func (f Facts) couldFollow() bool {
+	if f.Source == nil || f.Source.Identifier != f.Keys.Value(IdentifierKey) || !f.Keys.Sealed() {
+		return false
+	}
+	// Patroni rewinds only from a primary that takes writes, and has finished its first checkpoint.
+	if checkpointed := f.Keys.Member(f.Keys.Leader()).Checkpointed; !f.Source.Writable || checkpointed != nil && !*checkpointed {
+		return false
+	}
+	if f.Keys.paused() || f.Patroni.Tool || f.isUnlisted() {
+		return false
+	}
+	return f.Patroni.Patroni || f.Patroni.Waiting
+}
+
+// copyAgain sets the database aside, after which Patroni copies the primary's.
+func (p *pass) copyAgain() {
+	if p.memory.replacing && p.Keys.Value(copyingKey) == p.Config.Member {
+		p.plan.Patroni = Hold
+		p.moveWhenQuiet(SetAside, Stop)
+		p.plan.Report.State = Copying
+		p.plan.note = "is copying the database again"
+		return
+	}
+	p.memory.replacing = false
+	if p.Source == nil {
+		return
+	}
+	const behind = "cannot follow the primary"
+	needed := p.Source.Size + p.Disk.Floor()*5/4
+	switch copier := p.Keys.Value(copyingKey); {
+	case p.Old.Exists:
+		p.needs(NeedsNewCard, behind+", and its last copy does not start. To fix it, "+newCard)
+	case p.Data.Immovable:
+		p.needs(NeedsNewCard, behind+", and cannot move its database aside because of a mount point or a link. To fix it, "+newCard)
+	case p.Disk.Free < needed && p.Diverged != "":
+		p.plan.Move = DiscardDiverged
+	case p.Disk.Free < needed:
+		p.needs(NeedsRoom, fmt.Sprintf("%s, and has no room for a second copy of the database. Make %d MB available, or "+
+			"set this board up on a larger SD card", behind, needed>>20))
+	case copier != "" && copier != p.Config.Member && p.mayBeCopying(copier):
+		p.plan.note = behind + ", and is waiting for " + copier + " to finish its copy"
+	default:
+		// The key has no lease, because a board that loses power continues its copy when it returns.
+		p.memory.replacing = true
+		p.write(Transaction{Why: "copying the database again, because this board does not follow the primary",
+			Unchanged: []string{copyingKey, LeaderKey}, Put: map[string]string{copyingKey: p.Config.Member}})
+	}
+}
+
+// mayBeCopying is false for a board that is offline or has given up, so that it does not keep the others waiting.
+func (f Facts) mayBeCopying(member string) bool {
+	if f.Fleet == nil {
+		return true
+	}
+	b, _ := f.Fleet.boardOf(member)
+	return b.Online && b.current().Needs == ""
+}

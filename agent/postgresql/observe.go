@@ -1,0 +1,140 @@
+package postgresql
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"net/url"
+	"os"
+	"time"
+
+	"muster/agent/postgresql/decision"
+	"muster/internal/durable"
+)
+
+// observation is the facts, and what acting on them needs.
+type observation struct {
+	decision.Facts
+	processes []process
+	etcdError error
+}
+
+// observe fails if it cannot see the board's own state. Nothing is decided then.
+func (s *service) observe(ctx context.Context) (o observation, err error) {
+	if err := s.config.load(); err != nil {
+		return o, err
+	}
+	o.Config = s.config.facts()
+	o.Fleet, o.Departing = s.shared.news()
+	o.Left = s.hasLeft(o.Fleet)
+	o.SetupDone = SetupDone()
+	o.Fresh = decision.Passwords{Superuser: newPassword(), Replicator: newPassword()}
+	lockedOut, err := os.ReadFile(lockedOutPath)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return o, err
+	}
+	o.LockedOut = string(lockedOut)
+
+	// While Patroni waits at the gate, only this loop lets it go on. So what is read after this stays true.
+	waiting := s.shared.isWaiting()
+	if o.processes, err = unitProcesses(); err != nil {
+		return o, err
+	}
+	o.Patroni = describe(o.processes)
+	o.Patroni.Waiting = waiting
+
+	o.Keys, o.etcdError = s.store.read(ctx, s.config.config, decision.PatroniPrefix, decision.CardsPrefix)
+	s.observeServer(ctx, &o.Facts)
+	if err := s.observeDisk(ctx, &o.Facts); err != nil {
+		return o, err
+	}
+	s.observeOthers(ctx, &o.Facts)
+	o.LastError = s.lastError(ctx)
+	o.Now = time.Now()
+	return o, nil
+}
+
+// hasLeft remembers the agent's word, because the agent of a board that has left does not run.
+func (s *service) hasLeft(fleet *decision.Fleet) bool {
+	stored := exists(leftPath)
+	if fleet == nil || fleet.Left == stored {
+		return stored
+	}
+	err := durable.Remove(leftPath)
+	if fleet.Left {
+		err = durable.Replace(leftPath, 0o600, durable.Bytes(nil))
+	}
+	if err != nil {
+		s.log.Warn().Err(err).Msg("cannot record whether this board has left the fleet")
+	}
+	return fleet.Left
+}
+
+func (s *service) observeServer(ctx context.Context, f *decision.Facts) {
+	facts, err := s.server.facts(ctx, s.config.PostgreSQL.Data)
+	if err != nil || facts.Replica {
+		s.probe = probe{}
+	}
+	if err != nil {
+		return
+	}
+	f.Server = &facts.Server
+	if f.Config.Passwords.ExpulsionList() != f.LockedOut {
+		f.Server.ReplicatorCurrent = verifies(facts.Verifier, f.Config.Passwords.Replicator)
+	}
+	if facts.Refusing {
+		s.probe = probe{}
+	} else if !facts.Replica {
+		f.WriteError = s.probe.result(ctx)
+	}
+}
+
+func (s *service) observeDisk(ctx context.Context, f *decision.Facts) (err error) {
+	data := s.config.PostgreSQL.Data
+	if f.Data, err = inspect(data); err != nil {
+		return err
+	}
+	if f.Old, err = inspect(data + oldSuffix); err != nil {
+		return err
+	}
+	if f.Server != nil && s.last.Calm {
+		f.Data.Identifier = f.Server.Identifier
+	} else if err := readControl(ctx, s.config.config, &f.Data); err != nil {
+		return err
+	}
+	if err := readControl(ctx, s.config.config, &f.Old); err != nil {
+		return err
+	}
+	f.Kept = siblings(data, keptSuffix)
+	if exists(data + divergedSuffix) {
+		f.Diverged = data + divergedSuffix
+	}
+	f.Disk, err = diskOf(data)
+	f.Disk.Reserved = exists(reservePath)
+	return err
+}
+
+func (s *service) observeOthers(ctx context.Context, f *decision.Facts) {
+	if f.Keys == nil {
+		return
+	}
+	if s.last.AskPositions && f.Fleet != nil {
+		f.Positions = askPositions(ctx, f.Fleet.Boards, f.Keys.Value(decision.IdentifierKey))
+	}
+	primary, err := url.Parse(f.Keys.Member(f.Keys.Leader()).URL)
+	if s.last.AskSource && err == nil && plainHost.MatchString(primary.Host) {
+		f.Source, _ = askSource(ctx, f.Config, primary.Hostname(), primary.Port()) // PostgreSQL logs the same error
+	}
+}
+
+// lastError reads the journal only now and then, and only while PostgreSQL does not work.
+func (s *service) lastError(ctx context.Context) string {
+	if state := s.last.Report.State; state != decision.Idle && state != decision.Copying {
+		return ""
+	}
+	if time.Since(s.logError.at) > 10*time.Second {
+		s.logError.text = readLastError(ctx, s.config.config)
+		s.logError.at = time.Now()
+	}
+	return s.logError.text
+}

@@ -1,0 +1,71 @@
+package postgresql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+const (
+	probeEvery = 20 * time.Second
+	// probeTimeout allows for a commit that queues behind a bulk load.
+	probeTimeout = 15 * time.Second
+)
+
+// probe finds out whether the primary takes writes by making one. Only the service's loop calls its methods.
+type probe struct {
+	running chan error // nil unless a write is under way
+	err     error
+	at      time.Time // when the last one ended; zero if there has been none on this primary
+}
+
+// result starts a write if one is due, and returns the outcome of the last. The write runs in the background, because it
+// may wait for a replica.
+func (p *probe) result(ctx context.Context) string {
+	if p.running == nil && (p.err != nil || time.Since(p.at) >= probeEvery) {
+		result := make(chan error, 1)
+		p.running = result
+		go func() { result <- testWrite(ctx) }()
+	}
+	if p.running != nil {
+		select {
+		case p.err = <-p.running:
+			p.running = nil
+			p.at = time.Now()
+		case <-time.After(250 * time.Millisecond):
+		}
+	}
+	switch {
+	case p.at.IsZero():
+		return "the first test write has not finished"
+	case p.err != nil:
+		return p.err.Error()
+	}
+	return ""
+}
+
+// testWrite commits a message to the WAL. That waits for the disk and the synchronous replica like any other commit, but
+// needs no table.
+func testWrite(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	conn, err := connectLocally(ctx, "")
+	readOnly := ""
+	if err == nil {
+		defer conn.Close(ctx)
+		readOnly, err = query(ctx, conn, "SELECT current_setting('transaction_read_only'), pg_logical_emit_message(true, 'muster', '')")
+	}
+	if refusal, found := errors.AsType[*pgconn.PgError](err); found {
+		return errors.New(refusal.Message)
+	}
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return fmt.Errorf("a commit was not confirmed within %v", probeTimeout)
+	case readOnly == "on":
+		return errors.New("transactions are read-only, because default_transaction_read_only is on")
+	}
+	return err
+}

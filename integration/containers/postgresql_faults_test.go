@@ -1,0 +1,306 @@
+package containers
+
+import (
+	"bytes"
+	"context"
+	"encoding/base64"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+// TestPostgreSQLFaults takes one fleet through faults that the database must outlive. Each step fails with
+// -postgresql-released, and -postgresql-steps selects some.
+func TestPostgreSQLFaults(t *testing.T) {
+	testtier.Long(t)
+	s := newSite(t, 4, firstVersion)
+	s.healLimit = 5 * time.Minute
+	for _, step := range []struct {
+		name string
+		do   func(*site)
+	}{
+		{"planned reboots", (*site).rebootWithShortPauses},
+		{"the API's password", (*site).guardTheAPI},
+		{"renamed boards", (*site).renameAndCutPower},
+		{"a failover in a load", (*site).loseThePrimaryInALoad},
+		{"a former primary", (*site).rejoinAfterMuchWAL},
+		{"a verified first copy", (*site).leaveAndCopyAgain},
+		{"full cards", func(s *site) { s.fillCards(900) }},
+		{"a restore to before the setup", (*site).restoreToBeforeTheSetup},
+		{"the loss of all cards", (*site).loseAllCards},
+	} {
+		if regexp.MustCompile(*soakSteps).MatchString(step.name) {
+			s.note("step: %s", step.name)
+			step.do(s)
+			s.mustBeWhole(step.name)
+		}
+	}
+}
+
+func (s *site) rebootWithShortPauses() {
+	for _, role := range []string{"primary", "synchronous replica", "primary", "primary"} {
+		victim := s.db.awaitSynchronous()
+		if role == "primary" {
+			victim = s.primary()
+		}
+		s.writer.takeLongestPause()
+		said := s.repeat("agent reboot --yes --board " + s.name(victim))
+		eventually(s.t, "the database is whole", func(context.Context) error { return s.truth() })
+		pause := s.writer.takeLongestPause()
+		// A failover that was not prepared waits for a lease of 20 s, or for several loops of Patroni.
+		testtier.Timed(s.t).AtMost("the pause at a reboot of the "+role, pause, 5*time.Second)
+		if role == "primary" {
+			mustContain(s.t, said, "PostgreSQL's primary")
+		}
+		s.mustBeWhole("a reboot")
+	}
+}
+
+// guardTheAPI looks for the password in all that the boards receive during a failover, and then uses it from the laptop.
+func (s *site) guardTheAPI() {
+	password := s.types("agent etcdctl get --print-value-only /cards/postgresql/api")
+	var stops []func() []byte
+	for _, b := range s.in {
+		stops = append(stops, s.capture(b))
+	}
+	s.repeat("agent reboot --yes --board " + s.name(s.primary()))
+	s.mustBeWhole("a failover")
+	var traffic []byte
+	for _, stop := range stops {
+		traffic = append(traffic, stop()...)
+	}
+	if !bytes.Contains(traffic, []byte("Authorization: Basic")) && !bytes.Contains(traffic, []byte("authorization: Basic")) {
+		s.t.Error("no request between two Patronis was captured")
+	}
+	if bytes.Contains(traffic, []byte(base64.StdEncoding.EncodeToString([]byte("patroni:"+password)))) {
+		s.t.Error("the password of Patroni's API has crossed the network")
+	}
+	primary := s.primary()
+	for from, want := range map[*Board]int{s.laptop: http.StatusForbidden, primary: http.StatusAccepted} {
+		host := primary.Address()
+		if from == primary {
+			host = "127.0.0.1"
+		}
+		client := http.Client{Transport: &http.Transport{DialContext: func(_ context.Context, network, address string) (net.Conn, error) {
+			return from.wired.Dial(net.Dialer{}, network, address)
+		}}}
+		response, err := client.Post("http://patroni:"+password+"@"+host+":8008/reload", "", nil)
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		response.Body.Close()
+		if response.StatusCode != want {
+			s.t.Errorf("a change with the password, sent to %s, gets %s", host, response.Status)
+		}
+	}
+}
+
+// capture records the unencrypted requests on a board's cable until stop is called.
+func (s *site) capture(b *Board) (stop func() []byte) {
+	var fd int
+	b.must(b.wired.InNetwork(func() (err error) {
+		const ipv4 = 0x0008 // in the network's byte order
+		fd, err = unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, ipv4)
+		return err
+	}))
+	socket, captured := os.NewFile(uintptr(fd), "packets"), make(chan []byte, 1)
+	go func() {
+		var all []byte
+		packet := make([]byte, 64<<10)
+		for {
+			n, err := socket.Read(packet)
+			if err != nil && !strings.Contains(err.Error(), "network is down") {
+				captured <- all
+				return
+			}
+			if bytes.Contains(packet[:n], []byte(" HTTP/1.1\r\n")) {
+				all = append(all, packet[:n]...)
+			}
+		}
+	}()
+	return func() []byte { socket.Close(); return <-captured }
+}
+
+func (s *site) renameAndCutPower() {
+	for _, b := range s.in {
+		s.repeat(fmt.Sprintf("agent hostname shop-%d --yes --board %s", b.Index, s.name(b)))
+	}
+	s.cutPowerFor(0, s.in...)
+}
+
+// rejoinAfterMuchWAL cuts the primary's power far behind its last checkpoint, twice. The second time, its WAL is gone too.
+func (s *site) rejoinAfterMuchWAL() {
+	for _, withoutWAL := range []bool{false, true} {
+		s.repeat(s.db.command("CHECKPOINT"))
+		s.load(150)
+		s.loading.Wait()
+		primary := s.primary()
+		if withoutWAL {
+			primary.WriteFile("/etc/patroni_env.conf", []byte("PATRONI_POSTGRESQL_BIN_PG_REWIND=/usr/local/bin/rewind\n"), 0o644)
+			primary.WriteFile("/usr/local/bin/rewind", []byte("#!/bin/sh\n[ \"$1\" = --help ]\n"), 0o755)
+		}
+		// Its last commits then reach no replica.
+		s.unplugFor(3*time.Second, primary)
+		s.cutPowerFor(40*time.Second, primary)
+		s.mustBeWhole("the return of a former primary")
+		log := must(s.t, primary, "journalctl", "--boot", "--unit=patroni", "--output=cat", "--grep=rewind")
+		if primary.image.over.suite == newest && withoutWAL {
+			awaitShell(s.t, primary, "ls -d /var/lib/postgresql/*/patroni.diverged")
+			must(s.t, primary, "rm", "/etc/patroni_env.conf")
+		} else if !regexp.MustCompile(`running pg_rewind from .*channel_binding=require`).MatchString(log) ||
+			!strings.Contains(log, "pg_rewind exit code=0") {
+			s.t.Errorf("pg_rewind has failed, or has not verified the primary:\n%s", log)
+		}
+		s.dropLoad()
+	}
+}
+
+// leaveAndCopyAgain lets the primary leave, and watches the first copy of its new card.
+func (s *site) leaveAndCopyAgain() {
+	b := s.primary()
+	said := s.remove(b, "agent leave --yes --board")
+	// The setup takes long enough to get these in before Patroni starts.
+	b.WriteFile("/etc/patroni_env.conf", []byte("PATRONI_POSTGRESQL_BIN_PG_BASEBACKUP=/usr/local/bin/copy\n"), 0o644)
+	b.WriteFile("/usr/local/bin/copy", []byte("#!/bin/sh\necho \"$@\" >/tmp/copy\nexec /usr/lib/postgresql/*/bin/pg_basebackup \"$@\"\n"), 0o755)
+	s.mustBeWhole("a new card")
+	if b.image.over.suite == newest { // Patroni 3.0.2 does not know the variable
+		mustContain(s.t, must(s.t, b, "cat", "/tmp/copy"), "channel_binding=require")
+	}
+	mustContain(s.t, said, "still has PostgreSQL's rows")
+}
+
+func (s *site) restoreToBeforeTheSetup() {
+	const passwords = "for key in superuser replicator api; do agent etcdctl get --print-value-only /cards/postgresql/$key; done"
+	before := s.types(passwords)
+	for _, command := range []string{"agent restore --yes early.db", "agent recover --replace --yes --from early.db"} {
+		s.replaceKeys(command)
+		s.repeat(fetchService + " | grep -q '^password=.'")
+		s.mustBeWhole(command)
+		if s.types(passwords) != before {
+			s.t.Errorf("the passwords have changed with %q", command)
+		}
+	}
+}
+
+// loseAllCards rebuilds the fleet from a snapshot, which names a database that no board has. Once there is a new one, the
+// same snapshot is that of an older fleet.
+func (s *site) loseAllCards() {
+	old := s.db.password()
+	s.repeat("rm -f last.db; agent snapshot save last.db")
+	s.reflash(s.in...)
+	s.repeat("agent recover --yes --from last.db")
+	outside.Eventually(s.t, "the status says that the database is lost", s.healLimit, func(context.Context) error {
+		status, _, hidden := s.look()
+		if hidden != nil {
+			s.t.Fatal(hidden)
+		}
+		if step := s.namedStep(status); status.Health.Level == "broken" && strings.Contains(step, " del ") {
+			s.note("%s", s.types("agent status || true"))
+			s.take(step)
+			return nil
+		}
+		return fmt.Errorf("it says: %s", status.Health.Text)
+	})
+	s.repeat(s.db.command("CREATE TABLE IF NOT EXISTS numbers (n int)"))
+	s.mustBeWhole("a new start")
+	current := s.db.password()
+	if current == old {
+		s.t.Error("the new database has the passwords from the snapshot")
+	}
+	s.replaceKeys("agent recover --replace --yes --from last.db")
+	s.mustBeWhole("a recovery from the older fleet's snapshot")
+	if s.db.password() != current {
+		s.t.Error("the snapshot has changed the password of the running database")
+	}
+}
+
+// TestPostgreSQL_FromTheVersionBefore upgrades a fleet of the last release and rolls it back, while a client writes.
+func TestPostgreSQL_FromTheVersionBefore(t *testing.T) {
+	testtier.Long(t)
+	const (
+		server = "SELECT inet_server_addr(), pg_postmaster_start_time(), timeline_id FROM pg_control_checkpoint()"
+		api    = "agent etcdctl get --print-value-only /cards/postgresql/api"
+		script = "/usr/local/sbin/muster-dump"
+	)
+	s := newSite(t, 4, releasedVersion)
+	edited := s.in[0]
+	must(t, edited, "sh", "-c", "echo '# mine' >>"+script)
+	before, oldPassword := s.types(s.db.command(server)), s.types(api)
+	mustNotHaveFailedOver := func(after string) {
+		t.Helper()
+		s.mustBeWhole(after)
+		if now := s.types(s.db.command(server)); now != before {
+			t.Fatalf("after %s, the primary is %s, and no longer %s", after, now, before)
+		}
+	}
+	s.measureIdle("muster-postgresql", "muster-addresses", "muster-replica")
+
+	s.upgrade(firstVersion)
+	s.awaitStatus("edited .* no longer run")
+	must(t, edited, "sh", "-ec", "grep mine "+script+".edited; rm "+script+".edited; systemctl start muster-setup")
+	mustNotHaveFailedOver("the upgrade")
+	for _, b := range s.in {
+		if left := must(t, b, "sh", "-c", "ls /usr/local/sbin /usr/local/lib /etc/systemd/system | grep muster- | grep -v upgrade"); left != "muster-postgresql" {
+			t.Errorf("board %d still has:\n%s", b.Index, left)
+		}
+	}
+	if s.types(api) == oldPassword {
+		t.Error("Patroni's API still has the password that has crossed the network")
+	}
+	s.measureIdle("muster-postgresql")
+
+	s.upgrade(releasedVersion)
+	for _, b := range s.in {
+		awaitShell(t, b, "systemctl is-active muster-addresses muster-replica muster-dump.timer && pgrep -f 'python3.*muster-postgresql run'")
+	}
+	mustNotHaveFailedOver("the rollback")
+	s.cutPowerFor(40*time.Second, s.primary())
+	s.mustBeWhole("a failover after the rollback")
+	s.upgrade(firstVersion)
+	s.cutPowerFor(40*time.Second, s.primary())
+	s.mustBeWhole("a failover after the second upgrade")
+}
+
+// measureIdle prints what some units and the agent cost each board in a minute, with MUSTER_SPEED=1.
+func (s *site) measureIdle(units ...string) {
+	if !testtier.Measuring() {
+		return
+	}
+	read := func(b *Board, units ...string) (usec, kib int) {
+		for _, unit := range units {
+			var u, k int
+			_, err := fmt.Sscan(must(s.t, b, "sh", "-c", `cd /sys/fs/cgroup/system.slice/$0.service; awk '/usage_usec/ { print $2 }' cpu.stat
+for pid in $(cat cgroup.procs); do cat /proc/$pid/smaps_rollup; done | awk '/^Anonymous:/ { sum += $2 } END { print sum }'`, unit), &u, &k)
+			b.must(err)
+			usec += u
+			kib += k
+		}
+		return usec, kib
+	}
+	boards := slices.Concat([]*Board{s.primary()}, s.replicas())
+	var service, agent []int
+	for _, b := range boards {
+		used, _ := read(b, units...)
+		service = append(service, used)
+		used, _ = read(b, "muster")
+		agent = append(agent, used)
+	}
+	time.Sleep(time.Minute)
+	for i, b := range boards {
+		used, kib := read(b, units...)
+		byAgent, _ := read(b, "muster")
+		s.note("%v on board %d: %d ms of processor time a minute, %.1f MiB of private memory. The agent and etcd: %d ms", units,
+			b.Index, (used-service[i])/1000, float64(kib)/1024, (byAgent-agent[i])/1000)
+	}
+}

@@ -1,0 +1,151 @@
+package containers
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"muster/integration/outside"
+)
+
+// cutPower switches boards off at one instant. The kernel that the containers share would answer for one that is plugged in.
+func (s *site) cutPower(victims ...*Board) {
+	for _, b := range victims {
+		b.findInit()
+		b.wired.Unplug()
+		s.away[b] = true
+	}
+	each(s.t, victims, (*Board).powerCut)
+}
+
+func (s *site) powerOn(on ...*Board) {
+	for _, b := range on {
+		b.wired.Plug()
+		delete(s.away, b)
+	}
+	s.switchOn(on...)
+}
+
+func (s *site) cutPowerFor(d time.Duration, victims ...*Board) {
+	s.cutPower(victims...)
+	s.watch(d)
+	s.powerOn(victims...)
+}
+
+func (s *site) unplugFor(d time.Duration, b *Board) {
+	b.wired.Unplug()
+	s.away[b] = true
+	s.watch(d)
+	b.wired.Plug()
+	delete(s.away, b)
+}
+
+func (s *site) move(b *Board, subnet int) {
+	b.wired.SetAddress(netip.MustParsePrefix(fmt.Sprintf("10.77.%d.%d/16", subnet, b.Index)))
+}
+
+// reflash gives boards new cards, which the owner prepares with the fleet's present profile and package.
+func (s *site) reflash(victims ...*Board) {
+	s.cutPower(slices.DeleteFunc(slices.Clone(victims), func(b *Board) bool { return !b.isOn() })...)
+	s.repeat("cd " + cardReader + "; ls | grep -v '^\\(meta\\|user\\)-data$' | xargs rm -f; cd; agent card --yes --package " + s.version + ".deb")
+	for _, b := range victims {
+		s.flash(b)
+	}
+	s.powerOn(victims...)
+}
+
+// load starts to write so many megabytes into the table bulk, in one transaction for each ten. It ends at the first error.
+func (s *site) load(megabytes int) {
+	s.loading.Go(func() {
+		ctx, cancel := context.WithTimeout(s.t.Context(), 3*time.Minute)
+		defer cancel()
+		conn, err := s.writer.connect(ctx)
+		if err != nil {
+			return
+		}
+		defer conn.Close(ctx)
+		statement := "CREATE TABLE IF NOT EXISTS bulk (filler text)"
+		for n := 0; n <= megabytes && err == nil; n += 10 {
+			batch, cancel := context.WithTimeout(ctx, 30*time.Second)
+			_, err = conn.Exec(batch, statement).ReadAll()
+			cancel()
+			statement = "INSERT INTO bulk SELECT repeat('x', 1000) FROM generate_series(1, 10000)"
+		}
+	})
+}
+
+func (s *site) dropLoad() {
+	s.loading.Wait()
+	eventually(s.t, "the table of the load is dropped", func(ctx context.Context) error {
+		_, err := s.writer.rows(ctx, "DROP TABLE IF EXISTS bulk")
+		return err
+	})
+}
+
+// loseThePrimaryInALoad unplugs the primary while one large transaction is far ahead of its replicas.
+func (s *site) loseThePrimaryInALoad() {
+	primary := s.primary()
+	primary.wired.LimitLink(100_000_000)
+	s.loading.Go(func() {
+		_, _ = s.writer.rows(s.t.Context(), "CREATE TABLE bulk AS SELECT repeat('x', 1000) filler FROM generate_series(1, 300000)")
+	})
+	// Patroni compares the replicas with the position that the primary has last stored in etcd.
+	s.watch(8 * time.Second)
+	primary.wired.Unplug()
+	s.away[primary] = true
+	s.watch(6 * time.Second)
+	outside.Eventually(s.t, "writes resume without the primary", takeOver, func(context.Context) error { return s.writer.works() })
+	primary.wired.LimitLink(0)
+	primary.wired.Plug()
+	delete(s.away, primary)
+	s.mustBeWhole("the loss of the primary in a load")
+	s.dropLoad()
+}
+
+// fillCards leaves each card so many megabytes, and loads more than that.
+func (s *site) fillCards(megabytes int) {
+	s.dropLoad()
+	for _, b := range s.in {
+		defer fillCard(s.t, b, megabytes)()
+	}
+	s.load(4 * megabytes)
+	s.loading.Wait()
+	if s.version != releasedVersion {
+		outside.Eventually(s.t, "the status says that writes are refused", takeOver, func(context.Context) error {
+			if status, _, _ := s.look(); !slices.Contains(status.Board.WarningIDs, "postgresql/full") {
+				return fmt.Errorf("it says: %s", status.Health.Text)
+			}
+			return nil
+		})
+		s.note("%s", s.types("agent status || true"))
+	}
+	s.mustBeWhole("a load that fills the cards")
+}
+
+// remove takes a board out of the fleet with a command, and then gives it a new card.
+func (s *site) remove(b *Board, command string) (said string) {
+	said = s.repeat(command + " " + s.name(b))
+	s.in = slices.DeleteFunc(s.in, func(other *Board) bool { return other == b })
+	s.mustBeWhole(command)
+	if strings.Contains(command, "leave") && s.version != releasedVersion {
+		awaitShell(s.t, b, "! pgrep --exact postgres")
+	}
+	s.in = append(s.in, b)
+	s.reflash(b)
+	return said
+}
+
+// replaceKeys runs a restore or a recovery, and gives Patroni the time of its lease to react badly.
+func (s *site) replaceKeys(command string) {
+	s.repeat(command)
+	s.watch(25 * time.Second)
+}
+
+func (s *site) upgrade(version string) {
+	s.providePackage(version)
+	s.repeat(fmt.Sprintf("agent upgrade %s.deb --all --from %s.deb --yes", version, s.version))
+	s.version = version
+}

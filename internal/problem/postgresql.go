@@ -1,0 +1,65 @@
+package problem
+
+import "strings"
+
+// OfPostgreSQL reports whether the warning with that ID is about the database that Muster has set up.
+func OfPostgreSQL(id string) bool { return strings.HasPrefix(id, "postgresql/") }
+
+const seePostgreSQL = ": see [Health](../recipes/cards.md#health)"
+
+// Problems of the PostgreSQL that Muster sets up. Every board derives all but the last from the boards' reports.
+var (
+	NoPrimary = warning(Kind{ID: "postgresql/primary", Grade: Broken, Scope: OfCluster,
+		Brief:   "PostgreSQL has no primary",
+		Meaning: "PostgreSQL has had no primary for longer than a failover takes" + seePostgreSQL,
+		Remedy:  "[power] switch on the boards that are offline, or choose a primary as the warning says"})
+	SwitchOnDatabase = cause("postgresql/offline", "[power] switch on the boards that are offline")
+	ForgetDatabase   = cause("postgresql/forget",
+		"[last-resort] if they will never return, run `agent forget BOARD` for each. Commits that only they have are lost")
+	ChoosePrimary = cause("postgresql/choose", "[last-resort risky] if no other board with the database will return, "+
+		"promote the one with the newest data: `agent etcdctl put /cards/postgresql/promote {BOARD}`. Commits that it lacks are lost")
+	StartOverDatabase = cause("postgresql/lost", "[last-resort] if no board with the database will return, let the "+
+		"boards create an empty one with `agent etcdctl del --prefix /service/main/`\n"+
+		"[if] then load a dump, as \"Restore a dump\" in docs/recipes/cards.md describes")
+	StartPatroni  = cause("postgresql/stopped", "[there] run `agent reboot`, which starts PostgreSQL again")
+	AwaitDatabase = cause("postgresql/working", "wait for the board to finish. "+
+		"`agent etcdctl get --prefix /cards/postgresql/replicas/` shows what each replica is doing")
+
+	WritesFail = warning(Kind{ID: "postgresql/writes", Grade: Broken, Scope: OfCluster,
+		Brief:   "PostgreSQL does not take writes",
+		Meaning: "a test write on PostgreSQL's primary has kept failing for longer than a failover takes" + seePostgreSQL,
+		Remedy: "[repair] correct the cause that the error names\n" +
+			"[or there] or move the primary to another board with `agent reboot`"})
+	DatabaseFull = warning(Kind{ID: "postgresql/full", Grade: Broken, Scope: OfCluster,
+		Brief:   "PostgreSQL refuses writes, because a disk is nearly full",
+		Meaning: "PostgreSQL refuses ordinary writes, because the disk of one of its boards is [nearly full](../recipes/cards.md#full-disks)",
+		Remedy: "[discard] drop or truncate a table that you can spare, and writes resume automatically: " +
+			"PGOPTIONS='-c default_transaction_read_only=off' psql service=main -c 'DROP TABLE NAME'\n" +
+			"[or space] or free other space on that disk, or move the board to a larger SD card"})
+	SingleCopy = warning(Kind{ID: "postgresql/single", Grade: Broken, Scope: OfCluster,
+		Brief:   "only one board has PostgreSQL's newest commits",
+		Meaning: "no replica has confirmed PostgreSQL's commits for some minutes, so they are on one disk only" + seePostgreSQL,
+		Remedy: "[power] switch on the other boards with PostgreSQL, and fix any that do not follow the primary\n" +
+			"[if or] if they will never return, add a board, or run `agent forget BOARD` for each"})
+	ReplicaIdle = warning(Kind{ID: "postgresql/replica", Grade: Weak, Scope: OfCluster,
+		Brief:   "PostgreSQL does not follow the primary on some boards",
+		Meaning: "an online board with PostgreSQL does not stream from the primary. The warning has its last error" + seePostgreSQL,
+		Remedy: "[network] check that the board can reach the primary on TCP port 5432. If it can, it copies the " +
+			"database again within a few minutes"})
+	RoomForCopy = cause("postgresql/no-room", "[space] make the database smaller, or free other space on that board\n"+
+		"[or] or set that board up again on a larger SD card, with `agent card`")
+	NewCardForReplica = cause("postgresql/new-card",
+		"set that board up again on another SD card, with `agent card` and the same image as the primary")
+	DatabaseSpace = warning(Kind{ID: "postgresql/space", Grade: Weak, Scope: OfCluster,
+		Brief:   "the disk of PostgreSQL is running low",
+		Meaning: "a board with PostgreSQL is [running out of disk space](../recipes/cards.md#full-disks)",
+		Remedy:  "[space] make the database smaller, or move the boards to larger SD cards, one at a time"})
+
+	LeaveWithOnlyCopy = cause("postgresql/only-copy", "[power] switch on the other boards with PostgreSQL, and wait "+
+		"until `agent status` lists a synchronous replica")
+
+	DumpOverdue = warning(Kind{ID: "postgresql/dump", Grade: Weak,
+		Brief:   "this board has not saved a dump of PostgreSQL for more than two days",
+		Meaning: "this board has not saved a [dump of PostgreSQL](../recipes/cards.md#backups) for more than two days",
+		Remedy:  "run `agent etcdctl get --prefix /cards/postgresql/dumps/` to see every board's last attempt"})
+)
