@@ -164,9 +164,9 @@ func (w *Watch) askService(ctx context.Context, fleet decision.Fleet) (state pos
 	}
 	state, err := w.service.Exchange(ctx, fleet)
 	if err != nil || state.Report.State == "" { // the service's first pass may not have ended yet
-		state.Report = decision.Report{State: decision.Installing}
+		state.Report = decision.Report{State: decision.Installing, Trouble: "PostgreSQL is being installed"}
 		if postgresql.SetupDone() {
-			state.Report.State = decision.Silent
+			state.Report = decision.Report{State: decision.Silent}
 		}
 		if w.own != nil {
 			state.Report.Member = w.own.Member

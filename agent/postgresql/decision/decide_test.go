@@ -53,7 +53,7 @@ func TestSettings(t *testing.T) {
 	const (
 		lag  = `"maximum_lag_on_failover":` + anyLag
 		mark = `"muster_defaults":1`
-		wal  = `"postgresql":{"parameters":{"max_wal_size":"768MB","wal_keep_size":"1024MB","wal_retrieve_retry_interval":"1s"}}`
+		wal  = `"postgresql":{"parameters":{"max_wal_size":"768MB","wal_keep_size":"1024MB","wal_retrieve_retry_interval":"1s","wal_sender_timeout":"20s"}}`
 	)
 	for name, c := range map[string]struct {
 		before, want string
@@ -70,7 +70,7 @@ func TestSettings(t *testing.T) {
 		"the owner has a limit of the lag": {`{"maximum_lag_on_failover":5,` + mark + `,"synchronous_mode":true}`, `"maximum_lag_on_failover":5,` + mark + `,"synchronous_mode":true`, all()},
 		"the owner names the replicas": {`{"postgresql":{"parameters":{"synchronous_standby_names":"*","wal_keep_size":"5GB"}}}`,
 			mark + `,"postgresql":{"parameters":{"max_wal_size":"768MB","synchronous_standby_names":"*","wal_keep_size":"5GB",` +
-				`"wal_retrieve_retry_interval":"1s"}}`, all()},
+				`"wal_retrieve_retry_interval":"1s","wal_sender_timeout":"20s"}}`, all()},
 	} {
 		f := factsWith(asPrimary, key(settingsKey, c.before), c.facts)
 		if after(f, 2*time.Second); f.Keys.Value(settingsKey) != "{"+c.want+"}" {
