@@ -221,6 +221,7 @@ func (c *config) with(want decision.Config) (*config, error) {
 		if want.Verifies {
 			logins.at("replication", "channel_binding").setPlain("require")
 			addRewindLogin(logins)
+			postgresql.at("bin_name").setDefault("pg_basebackup", copierPath)
 		}
 	})
 	if err != nil || slices.Equal(next.expulsions, want.Passwords.Expulsions) {

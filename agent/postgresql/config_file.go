@@ -19,6 +19,7 @@ import (
 
 	"muster/agent/postgresql/decision"
 	"muster/internal/durable"
+	"muster/internal/quote"
 )
 
 // configFile is the only writer of Patroni's configuration.
@@ -84,11 +85,25 @@ func (f *configFile) apply(want decision.Config) error {
 	if key == f.applied {
 		return nil
 	}
+	if err := f.writeCopier(); err != nil {
+		return fmt.Errorf("cannot write %s: %w", copierPath, err)
+	}
 	if err := f.save(f.with(want)); err != nil {
 		return err
 	}
 	f.applied = key
 	return nil
+}
+
+// writeCopier writes the program that Patroni runs in place of pg_basebackup. Patroni 4 leaves channel_binding out of that
+// connection, because a board without a database does not know PostgreSQL's version.
+func (f *configFile) writeCopier() error {
+	script := "#!/bin/sh\n# Muster has written this file, so that a copy of the database verifies the primary.\n" +
+		"PGCHANNELBINDING=require exec " + quote.Shell(f.program("pg_basebackup")) + " \"$@\"\n"
+	if present, err := os.ReadFile(copierPath); err == nil && string(present) == script {
+		return nil
+	}
+	return durable.Replace(copierPath, 0o750, durable.Bytes([]byte(script)))
 }
 
 func (f *configFile) save(next *config, err error) error {

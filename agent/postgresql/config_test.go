@@ -65,7 +65,8 @@ func linesFor060(want decision.Config) []string {
 		`{username: patroni, password: "` + want.Passwords.API() + `"}`,
 		`{username: postgres, password: "` + want.Passwords.Superuser + `"}`,
 		`{username: replicator, password: "` + want.Passwords.Replicator + `", channel_binding: require}`,
-		"<<: *superuser, channel_binding: require}", "  allowlist: [127.0.0.1]", `  auth: "nobody:nothing"`,
+		"<<: *superuser, channel_binding: require}", "    pg_basebackup: " + copierPath,
+		"  allowlist: [127.0.0.1]", `  auth: "nobody:nothing"`,
 		"    - hostssl all all samenet scram-sha-256"}
 }
 

@@ -9,6 +9,7 @@ import (
 const (
 	configPath   = "/etc/patroni/config.yml"
 	certPath     = "/etc/patroni/server.pem"
+	copierPath   = "/etc/patroni/pg_basebackup"
 	programsDir  = "/usr/lib/postgresql"
 	databasesDir = "/var/lib/postgresql"
 	dumpsDir     = "/var/backups/postgresql"

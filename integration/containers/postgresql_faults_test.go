@@ -166,17 +166,23 @@ func (s *site) rejoinAfterMuchWAL() {
 	}
 }
 
-// leaveAndCopyAgain lets the primary leave, and watches the first copy of its new card.
+// leaveAndCopyAgain lets the primary leave. The next one asks that board's new card for the plain password, as an impostor
+// would.
 func (s *site) leaveAndCopyAgain() {
 	b := s.primary()
 	said := s.remove(b, "agent leave --yes --board")
-	// The setup takes long enough to get these in before Patroni starts.
-	b.WriteFile("/etc/patroni_env.conf", []byte("PATRONI_POSTGRESQL_BIN_PG_BASEBACKUP=/usr/local/bin/copy\n"), 0o644)
-	b.WriteFile("/usr/local/bin/copy", []byte("#!/bin/sh\necho \"$@\" >/tmp/copy\nexec /usr/lib/postgresql/*/bin/pg_basebackup \"$@\"\n"), 0o755)
-	s.mustBeWhole("a new card")
-	if b.image.over.suite == newest { // Patroni 3.0.2 does not know the variable
-		mustContain(s.t, must(s.t, b, "cat", "/tmp/copy"), "channel_binding=require")
+	primary := s.primary()
+	editRules := func(script string) {
+		must(s.t, primary, "sh", "-ec", "sed -i '"+script+"' /var/lib/postgresql/*/patroni/pg_hba.conf; runuser -u postgres -- psql -c 'SELECT pg_reload_conf()'")
 	}
+	editRules("1i hostssl replication replicator " + b.Address() + "/32 password")
+	const log = "journalctl --identifier=patroni --output=cat | grep -E 'channel binding required|replica has been created'"
+	outside.Eventually(s.t, "the new card tries to copy the database", setupLimit, func(ctx context.Context) error {
+		_, err := try(ctx, b, "sh", "-c", log)
+		return err
+	})
+	mustContain(s.t, must(s.t, b, "sh", "-c", log), "channel binding required")
+	editRules("/ password$/d")
 	mustContain(s.t, said, "still has PostgreSQL's rows")
 }
 
