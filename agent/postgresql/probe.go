@@ -10,7 +10,10 @@ import (
 )
 
 const (
-	probeEvery = 20 * time.Second
+	// Most probes only connect and ask whether writes are allowed. Each write makes every Patroni store its new position
+	// in etcd, which wears the cards of an idle fleet.
+	probeEvery = 10 * time.Second
+	writeEvery = time.Minute
 	// probeTimeout allows for a commit that queues behind a bulk load.
 	probeTimeout = 15 * time.Second
 )
@@ -20,6 +23,7 @@ type probe struct {
 	running chan error // nil unless a write is under way
 	err     error
 	at      time.Time // when the last one ended; zero if there has been none on this primary
+	written time.Time // when the last one that writes began
 }
 
 // result starts a write if one is due, and returns the outcome of the last. The write runs in the background, because it
@@ -28,7 +32,11 @@ func (p *probe) result(ctx context.Context) string {
 	if p.running == nil && (p.err != nil || time.Since(p.at) >= probeEvery) {
 		result := make(chan error, 1)
 		p.running = result
-		go func() { result <- testWrite(ctx) }()
+		writes := p.err != nil || time.Since(p.written) >= writeEvery
+		if writes {
+			p.written = time.Now()
+		}
+		go func() { result <- testWrite(ctx, writes) }()
 	}
 	if p.running != nil {
 		select {
@@ -49,14 +57,18 @@ func (p *probe) result(ctx context.Context) string {
 
 // testWrite commits a message to the WAL. That waits for the disk and the synchronous replica like any other commit, but
 // needs no table.
-func testWrite(ctx context.Context) error {
+func testWrite(ctx context.Context, writes bool) error {
+	statement := "SELECT current_setting('transaction_read_only')"
+	if writes {
+		statement += ", pg_logical_emit_message(true, 'muster', '')"
+	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	conn, err := connectLocally(ctx, "")
 	readOnly := ""
 	if err == nil {
 		defer conn.Close(ctx)
-		readOnly, err = query(ctx, conn, "SELECT current_setting('transaction_read_only'), pg_logical_emit_message(true, 'muster', '')")
+		readOnly, err = query(ctx, conn, statement)
 	}
 	if refusal, found := errors.AsType[*pgconn.PgError](err); found {
 		return errors.New(refusal.Message)
