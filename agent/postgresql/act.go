@@ -142,6 +142,8 @@ func (s *service) control(ctx context.Context, o observation, c decision.Control
 	case decision.Allow:
 		if o.Patroni.Waiting {
 			s.shared.openGate()
+			// A reload while Patroni starts PostgreSQL can leave a replica without the primary's address.
+			s.config.mustReload = false
 		}
 	}
 	// The signal would end a Patroni that does not answer yet.
