@@ -63,6 +63,8 @@ func healthOf(f fleet, d Diagnosis) control.Health {
 		return health(control.LevelUnknown, stillWork+", but "+subject(unknown, " is", " are")+" in an unknown state")
 	case s.PostgreSQL != nil && s.PostgreSQL.Busy != "":
 		return health(control.LevelBusy, "etcd works, and "+s.PostgreSQL.Busy)
+	case activity(f) != "" && !sqlWritesWork(f):
+		return health(control.LevelBusy, "etcd works, and "+activity(f))
 	case activity(f) != "":
 		return health(control.LevelBusy, "Writes work, and "+activity(f))
 	case f.unasked: // the other boards were not probed

@@ -71,7 +71,7 @@ func (s *service) changeServer(ctx context.Context, o observation, plan decision
 	if o.Server == nil {
 		return nil
 	}
-	err := s.guardDisk(ctx, o.Server.Refusing, plan.Refuse)
+	err := s.guardDisk(ctx, o.server, plan.Refusal)
 	if plan.RenewSlots {
 		err = errors.Join(err, s.server.renewSlots(ctx))
 	}
@@ -83,20 +83,6 @@ func (s *service) changeServer(ctx context.Context, o observation, plan decision
 		err = errors.Join(err, failed)
 	}
 	return err
-}
-
-func (s *service) guardDisk(ctx context.Context, refusing, refuse bool) error {
-	switch {
-	case refuse && !refusing:
-		s.log.Warn().Msg("refusing ordinary writes, because a disk is nearly full")
-		return errors.Join(s.server.refuseWrites(ctx), s.server.endWriters(ctx))
-	case refuse:
-		return s.server.endWriters(ctx)
-	case refusing:
-		s.log.Info().Msg("no longer refusing writes")
-		return s.server.acceptWrites(ctx)
-	}
-	return nil
 }
 
 func (s *service) lockOut(ctx context.Context, p decision.Passwords, setRoles bool) error {

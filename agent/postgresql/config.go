@@ -67,6 +67,17 @@ type credentials struct {
 	ChannelBinding string `yaml:"channel_binding"`
 }
 
+// hostList is a list, or a text with commas, as Patroni accepts it.
+type hostList []string
+
+func (h *hostList) UnmarshalYAML(n *yaml.Node) error {
+	if n.Kind != yaml.ScalarNode {
+		return n.Decode((*[]string)(h))
+	}
+	*h = strings.FieldsFunc(n.Value, func(r rune) bool { return r == ',' || r == ' ' })
+	return nil
+}
+
 // config is Patroni's configuration. The service changes its tree of nodes, so that the owner's settings and comments
 // stay.
 type config struct {
@@ -74,7 +85,7 @@ type config struct {
 	Etcd struct {
 		credentials `yaml:",inline"`
 		Protocol    string   `yaml:"protocol"`
-		Hosts       []string `yaml:"hosts"`
+		Hosts       hostList `yaml:"hosts"`
 		CA          string   `yaml:"cacert"`
 		Cert        string   `yaml:"cert"`
 		Key         string   `yaml:"key"`

@@ -112,3 +112,10 @@ func TestABrokenConfigurationShowsNoPassword(t *testing.T) {
 		}
 	}
 }
+
+func TestHostsAsText(t *testing.T) {
+	got := must(parseConfig("etcd3: {hosts: 'a:1, b:2'}")).etcdClient().Endpoints
+	if strings.Join(got, " ") != "http://a:1 http://b:2" {
+		t.Errorf("%q", got)
+	}
+}

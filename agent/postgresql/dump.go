@@ -86,8 +86,9 @@ func (w *pieceWriter) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// ownRoles matches the statements about the two roles for which a new fleet generates its own passwords.
-var ownRoles = regexp.MustCompile(`^(CREATE|ALTER) ROLE (postgres|replicator)(;| WITH )`)
+// ownRoles matches the statements about the two roles for which a new fleet generates its own passwords, and
+// about the temporary one.
+var ownRoles = regexp.MustCompile(`^(CREATE|ALTER) ROLE ((postgres|replicator)(;| WITH )|` + repairRole + `[; ])`)
 
 // filterDump copies pg_dumpall's output without those statements, and reports whether any table has a row.
 func filterDump(to io.Writer, from io.Reader) (hasRows bool, err error) {

@@ -6,7 +6,10 @@ import (
 	"io/fs"
 	"net/url"
 	"os"
+	"strings"
 	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"muster/agent/postgresql/decision"
 	"muster/internal/durable"
@@ -15,6 +18,7 @@ import (
 // observation is the facts, and what acting on them needs.
 type observation struct {
 	decision.Facts
+	server    serverFacts
 	processes []process
 	etcdError error
 }
@@ -44,7 +48,9 @@ func (s *service) observe(ctx context.Context) (o observation, err error) {
 	o.Patroni.Waiting = waiting
 
 	o.Keys, o.etcdError = s.store.read(ctx, s.config.config, decision.PatroniPrefix, decision.CardsPrefix)
-	s.observeServer(ctx, &o.Facts)
+	if err := s.observeServer(ctx, &o); err != nil {
+		return o, err
+	}
 	if err := s.observeDisk(ctx, &o.Facts); err != nil {
 		return o, err
 	}
@@ -70,14 +76,20 @@ func (s *service) hasLeft(fleet *decision.Fleet) bool {
 	return fleet.Left
 }
 
-func (s *service) observeServer(ctx context.Context, f *decision.Facts) {
+// observeServer fails if PostgreSQL runs but turns the service away, because it would otherwise count as down.
+func (s *service) observeServer(ctx context.Context, f *observation) error {
+	s.server.password = f.Config.Passwords.Superuser
 	facts, err := s.server.facts(ctx, s.config.PostgreSQL.Data)
 	if err != nil || facts.Replica {
 		s.probe = probe{}
 	}
-	if err != nil {
-		return
+	if refusal, found := errors.AsType[*pgconn.PgError](err); found && isLoginError(refusal) {
+		return errors.New("PostgreSQL refuses its login on the Unix socket: " + refusal.Message)
 	}
+	if err != nil {
+		return nil
+	}
+	f.server = facts
 	f.Server = &facts.Server
 	if f.Config.Passwords.ExpulsionList() != f.LockedOut {
 		f.Server.ReplicatorCurrent = verifies(facts.Verifier, f.Config.Passwords.Replicator)
@@ -85,8 +97,14 @@ func (s *service) observeServer(ctx context.Context, f *decision.Facts) {
 	if facts.Refusing {
 		s.probe = probe{}
 	} else if !facts.Replica {
-		f.WriteError = s.probe.result(ctx)
+		f.WriteError = s.probe.result(ctx, s.server.password)
 	}
+	return nil
+}
+
+// isLoginError is true for a failed authorization, and for too many connections.
+func isLoginError(e *pgconn.PgError) bool {
+	return strings.HasPrefix(e.Code, "28") || e.Code == "53300"
 }
 
 func (s *service) observeDisk(ctx context.Context, f *decision.Facts) (err error) {

@@ -28,7 +28,7 @@ type probe struct {
 
 // result starts a write if one is due, and returns the outcome of the last. The write runs in the background, because it
 // may wait for a replica.
-func (p *probe) result(ctx context.Context) string {
+func (p *probe) result(ctx context.Context, password string) string {
 	if p.running == nil && (p.err != nil || time.Since(p.at) >= probeEvery) {
 		result := make(chan error, 1)
 		p.running = result
@@ -36,7 +36,7 @@ func (p *probe) result(ctx context.Context) string {
 		if writes {
 			p.written = time.Now()
 		}
-		go func() { result <- testWrite(ctx, writes) }()
+		go func() { result <- testWrite(ctx, password, writes) }()
 	}
 	if p.running != nil {
 		select {
@@ -57,14 +57,14 @@ func (p *probe) result(ctx context.Context) string {
 
 // testWrite commits a message to the WAL. That waits for the disk and the synchronous replica like any other commit, but
 // needs no table.
-func testWrite(ctx context.Context, writes bool) error {
+func testWrite(ctx context.Context, password string, writes bool) error {
 	statement := "SELECT current_setting('transaction_read_only')"
 	if writes {
 		statement += ", pg_logical_emit_message(true, 'muster', '')"
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	conn, err := connectLocally(ctx, "")
+	conn, err := connectLocally(ctx, "", password)
 	readOnly := ""
 	if err == nil {
 		defer conn.Close(ctx)

@@ -61,7 +61,7 @@ func describe(all []process) (d decision.Processes) {
 		d.PostgreSQL = d.PostgreSQL || p.isPostmaster() || isChild
 		d.Tool = d.Tool || p.isTool()
 		d.Fetching = d.Fetching || p.runs("pg_basebackup", "pg_rewind")
-		if words := strings.Fields(title); isChild && len(words) > 1 && words[1] == "startup" {
+		if words := strings.Fields(title); isChild && len(words) > 3 && words[1] == "startup" {
 			d.Recovering = words[len(words)-1]
 		}
 	}

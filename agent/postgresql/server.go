@@ -29,8 +29,8 @@ func connect(ctx context.Context, settings, password string) (*pgconn.PgConn, er
 	return pgconn.ConnectConfig(ctx, config)
 }
 
-func connectLocally(ctx context.Context, settings string) (*pgconn.PgConn, error) {
-	return connect(ctx, "host="+socketDir+" port="+sqlPort+" user=postgres "+settings, "")
+func connectLocally(ctx context.Context, settings, password string) (*pgconn.PgConn, error) {
+	return connect(ctx, "host="+socketDir+" port="+sqlPort+" user=postgres "+settings, password)
 }
 
 // query returns the first value of the last statement.
@@ -43,7 +43,10 @@ func query(ctx context.Context, conn *pgconn.PgConn, statements string) (string,
 }
 
 // server is the service's connection to this board's PostgreSQL.
-type server struct{ conn *pgconn.PgConn }
+type server struct {
+	conn     *pgconn.PgConn
+	password string // the superuser's
+}
 
 // run runs each text as a transaction of its own, and returns the value of the last.
 func (s *server) run(ctx context.Context, limit time.Duration, texts ...string) (value string, err error) {
@@ -51,7 +54,7 @@ func (s *server) run(ctx context.Context, limit time.Duration, texts ...string) 
 	defer cancel()
 	if s.conn == nil {
 		// The service's own changes must neither be refused, nor wait for a replica, which may be an expelled board.
-		s.conn, err = connectLocally(ctx, "default_transaction_read_only=off synchronous_commit=local")
+		s.conn, err = connectLocally(ctx, "default_transaction_read_only=off synchronous_commit=local", s.password)
 		if err != nil {
 			return "", err
 		}
@@ -94,13 +97,15 @@ const factsQuery = `SELECT json_build_object(
 	'awaits_replica', current_setting('synchronous_standby_names') <> ''
 		AND NOT EXISTS (SELECT FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum')),
 	'invalid_slots', EXISTS (SELECT ` + invalidSlots + `),
-	'refusing', current_setting('muster.full', true) = 'on',
+	'refusing', current_setting('muster.refusing', true) = 'on',
+	'repair_role', EXISTS (SELECT FROM pg_roles WHERE rolname = '` + repairRole + `'),
 	'verifier', (SELECT rolpassword FROM pg_authid WHERE rolname = 'replicator'))`
 
 type serverFacts struct {
 	decision.Server
-	Directory string `json:"directory"`
-	Verifier  string `json:"verifier"`
+	Directory  string `json:"directory"`
+	Verifier   string `json:"verifier"`
+	RepairRole bool   `json:"repair_role"`
 }
 
 // facts fails while PostgreSQL accepts no connections, and for a server that the owner runs on another directory.
@@ -127,37 +132,14 @@ func (s *server) renewSlots(ctx context.Context) error {
 
 // setRoles sends only the verifiers of the passwords, because a statement may end up in a log.
 func (s *server) setRoles(ctx context.Context, p decision.Passwords) error {
-	_, err := s.run(ctx, queryTimeout, fmt.Sprintf("ALTER ROLE postgres PASSWORD '%s'; ALTER ROLE replicator PASSWORD '%s'",
-		newVerifier(p.Superuser), newVerifier(p.Replicator)))
+	_, err := s.run(ctx, queryTimeout, fmt.Sprintf("ALTER ROLE postgres PASSWORD '%s'; ALTER ROLE replicator PASSWORD '%s'; %s",
+		newVerifier(p.Superuser), newVerifier(p.Replicator), dropRepairRole))
 	return err
 }
 
 func (s *server) endSessions(ctx context.Context) error {
 	_, err := s.run(ctx, queryTimeout, `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
-		WHERE usename IN ('postgres', 'replicator') AND client_addr IS NOT NULL`)
-	return err
-}
-
-// refuseWrites makes transactions read-only by default, which a client can override to drop a table. muster.full records
-// that the setting is the service's, and not the owner's. PostgreSQL 15 stores only a parameter that the session knows.
-func (s *server) refuseWrites(ctx context.Context) error {
-	_, err := s.run(ctx, queryTimeout, "SET muster.full = 'off'; RESET muster.full", "ALTER SYSTEM SET muster.full = 'on'",
-		"ALTER SYSTEM SET default_transaction_read_only = on", "SELECT pg_reload_conf()")
-	return err
-}
-
-func (s *server) acceptWrites(ctx context.Context) error {
-	_, err := s.run(ctx, queryTimeout, "ALTER SYSTEM RESET default_transaction_read_only",
-		"ALTER SYSTEM SET muster.full = 'off'", "SELECT pg_reload_conf()")
-	return err
-}
-
-// endWriters ends the transactions that were already writing, such as a bulk load, and those that override the default
-// for anything but making room.
-func (s *server) endWriters(ctx context.Context) error {
-	_, err := s.run(ctx, queryTimeout, `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
-		WHERE backend_type = 'client backend' AND backend_xid IS NOT NULL AND pid <> pg_backend_pid()
-		AND query !~* '(^|;)\s*(drop|truncate|delete|vacuum)\M'`)
+		WHERE usename IN ('postgres', 'replicator', '`+repairRole+`') AND client_addr IS NOT NULL`)
 	return err
 }
 

@@ -61,13 +61,14 @@ func Run(ctx context.Context, log zerolog.Logger, dumpNow <-chan os.Signal) erro
 		s.logFailure(ctx, s.pass(ctx))
 		s.pause(ctx)
 	}
+	s.stopRefusing(context.WithoutCancel(ctx))
 	return nil
 }
 
 func (s *service) pass(ctx context.Context) error {
 	o, err := s.observe(ctx)
 	if err != nil {
-		s.last = decision.Plan{Report: decision.Report{State: decision.Idle, Member: s.last.Report.Member,
+		s.last = decision.Plan{Report: decision.Report{State: decision.Silent, Member: s.last.Report.Member,
 			Database: s.last.Report.Database, Trouble: err.Error()}, Progress: decision.Progress{Step: err.Error()}}
 		s.shared.publish(State{Report: s.last.Report, Progress: s.last.Progress})
 		return err
@@ -107,7 +108,7 @@ func (s *service) pause(ctx context.Context) {
 	switch {
 	case s.last.Calm:
 		pause = calmPause
-	case s.last.Departure == decision.Stopping || s.last.Refuse:
+	case s.last.Departure == decision.Stopping || s.last.Refusal != decision.Accept:
 		pause = diskPause
 	}
 	for end := time.Now().Add(pause); time.Now().Before(end); {

@@ -32,7 +32,9 @@ const (
 	fleetLifetime = 15 * time.Second
 	// departureLifetime lets PostgreSQL start again if a reboot does not happen after all.
 	departureLifetime = 2 * time.Minute
-	agentUser         = "_muster"
+	// stateLifetime is longer than any pass, unless the disk hangs.
+	stateLifetime = time.Minute
+	agentUser     = "_muster"
 )
 
 // State is the service's answer to every request.
@@ -50,6 +52,7 @@ type shared struct {
 
 	mu        sync.Mutex
 	state     State
+	published time.Time
 	fleet     decision.Fleet
 	heard     time.Time
 	departing time.Time     // when a departure was last asked for
@@ -60,11 +63,15 @@ func (s *shared) publish(state State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.state = state
+	s.published = time.Now()
 }
 
 func (s *shared) current() State {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if time.Since(s.published) > stateLifetime {
+		return State{}
+	}
 	return s.state
 }
 

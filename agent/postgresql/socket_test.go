@@ -70,3 +70,15 @@ func TestTheAgentsWordExpires(t *testing.T) {
 		t.Errorf("the loop still hears %+v", fleet)
 	}
 }
+
+func TestAServiceThatHangsReportsNothing(t *testing.T) {
+	s := new(shared)
+	s.publish(State{Report: decision.Report{State: decision.Primary}})
+	if s.current().Report.State != decision.Primary {
+		t.Fatal("the state is not passed on")
+	}
+	s.published = s.published.Add(-stateLifetime - time.Second)
+	if got := s.current().Report; got.State != "" {
+		t.Errorf("it still reports %+v", got)
+	}
+}

@@ -36,7 +36,8 @@ func TestPostgreSQLFaults(t *testing.T) {
 		{"a failover in a load", (*site).loseThePrimaryInALoad},
 		{"a former primary", (*site).rejoinAfterMuchWAL},
 		{"a verified first copy", (*site).leaveAndCopyAgain},
-		{"full cards", func(s *site) { s.fillCards(900) }},
+		{"full cards", func(s *site) { s.fillCards(false) }},
+		{"a client that insists", func(s *site) { s.fillCards(true) }},
 		{"a restore to before the setup", (*site).restoreToBeforeTheSetup},
 		{"the loss of all cards", (*site).loseAllCards},
 	} {

@@ -267,7 +267,7 @@ func (s *site) mustBeWhole(after string) {
 	}
 }
 
-var dropHint = regexp.MustCompile(`PGOPTIONS=.*DROP TABLE NAME'`)
+var dropHint = regexp.MustCompile(`psql .*DROP TABLE NAME'`)
 
 // namedStep returns the first command for the laptop in a warning about PostgreSQL that changes something, or "".
 func (s *site) namedStep(status outside.Status) string {

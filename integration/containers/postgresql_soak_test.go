@@ -38,7 +38,7 @@ var soakKinds = []struct {
 	{name: "new address", do: func(s *site, d draw) { s.move(d.victim, 10+d.number%200) }},
 	{name: "new card", do: func(s *site, d draw) { s.reflash(d.victim) }, alone: true},
 	{name: "bulk load", do: func(s *site, _ draw) { s.loseThePrimaryInALoad() }, alone: true},
-	{name: "full cards", do: func(s *site, _ draw) { s.fillCards(900) }, alone: true},
+	{name: "full cards", do: func(s *site, d draw) { s.fillCards(d.lasts%(2*time.Second) == 0) }, alone: true},
 	{name: "hostname", do: func(s *site, d draw) {
 		s.repeat(fmt.Sprintf("agent hostname shop-%d --yes --board %s", d.number, s.name(d.victim)))
 	}},

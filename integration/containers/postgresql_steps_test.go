@@ -60,20 +60,24 @@ func (s *site) reflash(victims ...*Board) {
 // load starts to write so many megabytes into the table bulk, in one transaction for each ten. It ends at the first error.
 func (s *site) load(megabytes int) {
 	s.loading.Go(func() {
-		ctx, cancel := context.WithTimeout(s.t.Context(), 3*time.Minute)
-		defer cancel()
-		conn, err := s.writer.connect(ctx)
-		if err != nil {
-			return
+		_, err := s.writer.rows(s.t.Context(), "CREATE TABLE IF NOT EXISTS bulk (filler text)")
+		for n := 0; n < megabytes && err == nil; n += 10 {
+			_, err = s.writer.rows(s.t.Context(), tenMegabytes)
 		}
-		defer conn.Close(ctx)
-		statement := "CREATE TABLE IF NOT EXISTS bulk (filler text)"
-		for n := 0; n <= megabytes && err == nil; n += 10 {
-			batch, cancel := context.WithTimeout(ctx, 30*time.Second)
-			_, err = conn.Exec(batch, statement).ReadAll()
-			cancel()
-			statement = "INSERT INTO bulk SELECT repeat('x', 1000) FROM generate_series(1, 10000)"
+	})
+}
+
+const tenMegabytes = "INSERT INTO bulk SELECT repeat('x', 1000) FROM generate_series(1, 10000)"
+
+// insist keeps writing as a driver does that overrides the refusal, until the primary no longer lets it connect.
+func (s *site) insist() {
+	outside.Eventually(s.t, "a client that insists is shut out", takeOver, func(ctx context.Context) error {
+		_, err := s.try(ctx, "export PGSERVICEFILE=service; "+fetchService+" >service; "+
+			`while psql 'service=main target_session_attrs=primary' -c "BEGIN READ WRITE; `+tenMegabytes+`; COMMIT"; do :; done; false`)
+		if strings.Contains(err.Error(), "pg_hba.conf rejects") {
+			return nil
 		}
+		return err
 	})
 }
 
@@ -105,8 +109,9 @@ func (s *site) loseThePrimaryInALoad() {
 	s.dropLoad()
 }
 
-// fillCards leaves each card so many megabytes, and loads more than that.
-func (s *site) fillCards(megabytes int) {
+// fillCards leaves each card little room, and loads more than that.
+func (s *site) fillCards(insists bool) {
+	const megabytes = 700
 	s.dropLoad()
 	for _, b := range s.in {
 		defer fillCard(s.t, b, megabytes)()
@@ -116,10 +121,18 @@ func (s *site) fillCards(megabytes int) {
 	if s.version != releasedVersion {
 		outside.Eventually(s.t, "the status says that writes are refused", takeOver, func(context.Context) error {
 			if status, _, _ := s.look(); !slices.Contains(status.Board.WarningIDs, "postgresql/full") {
+				s.load(megabytes) // a checkpoint may have freed enough room meanwhile
+				s.loading.Wait()
 				return fmt.Errorf("it says: %s", status.Health.Text)
 			}
 			return nil
 		})
+		if s.writer.works() == nil {
+			s.t.Fatal("the status says that writes are refused, but they work")
+		}
+		if insists {
+			s.insist()
+		}
 		s.note("%s", s.types("agent status || true"))
 	}
 	s.mustBeWhole("a load that fills the cards")

@@ -21,7 +21,8 @@ var (
 	StartOverDatabase = cause("postgresql/lost", "[last-resort] if no board with the database will return, let the "+
 		"boards create an empty one with `agent etcdctl del --prefix /service/main/`\n"+
 		"[if] then load a dump, as \"Restore a dump\" in docs/recipes/cards.md describes")
-	StartPatroni  = cause("postgresql/stopped", "[there] run `agent reboot`, which starts PostgreSQL again")
+	StartPatroni = cause("postgresql/stopped", "[there] run `agent reboot`, which starts PostgreSQL again\n"+
+		"[if or there] if that has to wait for an offline board, switch the board off and on instead")
 	AwaitDatabase = cause("postgresql/working", "wait for the board to finish. "+
 		"`agent etcdctl get --prefix /cards/postgresql/replicas/` shows what each replica is doing")
 
@@ -34,8 +35,9 @@ var (
 		Brief:   "PostgreSQL refuses writes, because a disk is nearly full",
 		Meaning: "PostgreSQL refuses ordinary writes, because the disk of one of its boards is [nearly full](../recipes/cards.md#full-disks)",
 		Remedy: "[discard] drop or truncate a table that you can spare, and writes resume automatically: " +
-			"PGOPTIONS='-c default_transaction_read_only=off' psql service=main -c 'DROP TABLE NAME'\n" +
-			"[or space] or free other space on that disk, or move the board to a larger SD card"})
+			"psql 'service=main user=muster_repair' -c 'DROP TABLE NAME'"})
+	OneDiskFull = cause("postgresql/one-disk", "[space] other boards have room, so free space on that board, or switch "+
+		"it off and give it a new SD card. Writes then resume automatically")
 	SingleCopy = warning(Kind{ID: "postgresql/single", Grade: Broken, Scope: OfCluster,
 		Brief:   "only one board has PostgreSQL's newest commits",
 		Meaning: "no replica has confirmed PostgreSQL's commits for some minutes, so they are on one disk only" + seePostgreSQL,
@@ -46,7 +48,8 @@ var (
 		Meaning: "an online board with PostgreSQL does not stream from the primary. The warning has its last error" + seePostgreSQL,
 		Remedy: "[network] check that the board can reach the primary on TCP port 5432. If it can, it copies the " +
 			"database again within a few minutes"})
-	RoomForCopy = cause("postgresql/no-room", "[space] make the database smaller, or free other space on that board\n"+
+	CorrectDatabaseSetup = cause("postgresql/setup", "[repair] correct what the error names. The service retries automatically")
+	RoomForCopy          = cause("postgresql/no-room", "[space] make the database smaller, or free other space on that board\n"+
 		"[or] or set that board up again on a larger SD card, with `agent card`")
 	NewCardForReplica = cause("postgresql/new-card",
 		"set that board up again on another SD card, with `agent card` and the same image as the primary")

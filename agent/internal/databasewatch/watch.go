@@ -163,7 +163,7 @@ func (w *Watch) askService(ctx context.Context, fleet decision.Fleet) (state pos
 		return state
 	}
 	state, err := w.service.Exchange(ctx, fleet)
-	if err != nil || state.Report.State == "" { // the service's first pass may not have ended yet
+	if err != nil || state.Report.State == "" { // the service's first pass may not have ended, or a later one hangs
 		state.Report = decision.Report{State: decision.Installing, Trouble: "PostgreSQL is being installed"}
 		if postgresql.SetupDone() {
 			state.Report = decision.Report{State: decision.Silent}

@@ -140,6 +140,20 @@ func TestProgressOrAnotherPrimaryRestartsThePatience(t *testing.T) {
 	}
 }
 
+func TestAReplicaThatCrashesWheneverItStartsIsCopied(t *testing.T) {
+	rounds := []Facts{factsWith(noServer), factsWith(noServer, func(f *Facts) { f.Patroni.Recovering = "01" }), factsWith(notStreams),
+		factsWith(), factsWith(noServer, func(f *Facts) { f.Patroni.Tool = true })}
+	var memory Memory
+	for second := range 180 {
+		f := rounds[second%len(rounds)]
+		f.Now = start.Add(time.Duration(second) * time.Second)
+		if _, memory = Decide(memory, f); memory.replacing {
+			return
+		}
+	}
+	t.Error("it is left alone")
+}
+
 func TestACopyFromALostPrimaryIsEnded(t *testing.T) {
 	f := factsWith(noServer, partial, func(f *Facts) { f.Patroni.Tool, f.Patroni.Fetching = true, true })
 	_, memory := Decide(Memory{}, f)

@@ -25,7 +25,7 @@ type Plan struct {
 	SetRoles   bool // give both roles the passwords in Config
 	LockOut    bool // end their network sessions
 	RenewSlots bool
-	Refuse     bool // refuse ordinary writes; false accepts them again
+	Refusal    Refusal
 
 	AskSource    bool
 	AskPositions bool
@@ -75,16 +75,20 @@ type Progress struct {
 
 // Memory is what one pass hands to the next. A service that restarts only loses its patience so far.
 type Memory struct {
-	started   time.Time
-	space     Level
-	source    string // the primary and the addresses in the last pass
-	unlisted  since  // Patroni runs, but has no key in etcd
-	noEtcd    since
-	founding  bool
-	stalled   since
-	replacing bool // Patroni is being stopped, so that the database can be copied again
-	positions since
-	departed  bool // PostgreSQL is being stopped for a departure
+	started     time.Time
+	space       Level
+	source      string // the primary and the addresses in the last pass
+	unlisted    since  // Patroni runs, but has no key in etcd
+	noEtcd      since
+	founding    bool
+	stalled     since
+	furthest    progress
+	streaming   since
+	tool        since
+	askedSource bool
+	replacing   bool // Patroni is being stopped, so that the database can be copied again
+	positions   since
+	departed    bool // PostgreSQL is being stopped for a departure
 }
 
 // since remembers for how long something has looked the same.
@@ -133,6 +137,7 @@ func Decide(m Memory, f Facts) (Plan, Memory) {
 	p.lockOut()
 	p.depart()
 	p.report()
+	p.memory.askedSource = p.plan.AskSource
 	return p.plan, p.memory
 }
 

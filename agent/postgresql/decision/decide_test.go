@@ -53,7 +53,7 @@ func TestSettings(t *testing.T) {
 	const (
 		lag  = `"maximum_lag_on_failover":` + anyLag
 		mark = `"muster_defaults":1`
-		wal  = `"postgresql":{"parameters":{"max_wal_size":"768MB","wal_keep_size":"1024MB","wal_retrieve_retry_interval":"1s","wal_sender_timeout":"20s"}}`
+		wal  = `"postgresql":{"parameters":{"max_wal_size":"768MB","wal_keep_size":"1024MB","wal_receiver_timeout":"20s","wal_retrieve_retry_interval":"1s","wal_sender_timeout":"20s"}}`
 	)
 	for name, c := range map[string]struct {
 		before, want string
@@ -70,7 +70,7 @@ func TestSettings(t *testing.T) {
 		"the owner has a limit of the lag": {`{"maximum_lag_on_failover":5,` + mark + `,"synchronous_mode":true}`, `"maximum_lag_on_failover":5,` + mark + `,"synchronous_mode":true`, all()},
 		"the owner names the replicas": {`{"postgresql":{"parameters":{"synchronous_standby_names":"*","wal_keep_size":"5GB"}}}`,
 			mark + `,"postgresql":{"parameters":{"max_wal_size":"768MB","synchronous_standby_names":"*","wal_keep_size":"5GB",` +
-				`"wal_retrieve_retry_interval":"1s","wal_sender_timeout":"20s"}}`, all()},
+				`"wal_receiver_timeout":"20s","wal_retrieve_retry_interval":"1s","wal_sender_timeout":"20s"}}`, all()},
 	} {
 		f := factsWith(asPrimary, key(settingsKey, c.before), c.facts)
 		if after(f, 2*time.Second); f.Keys.Value(settingsKey) != "{"+c.want+"}" {
@@ -101,30 +101,35 @@ func TestAReplicaThatLeftBeforeItWasRecordedIsDropped(t *testing.T) {
 func TestSpace(t *testing.T) {
 	free := func(megabytes int64) change { return func(f *Facts) { f.Disk.Free = megabytes << 20 } }
 	fullReplica := reports("c", Report{State: Streaming, Member: "you", Space: Full})
+	critical := reports("c", Report{State: Streaming, Member: "you", Space: Critical})
 	released := func(f *Facts) { f.Disk.Reserved = false }
 	for name, c := range map[string]struct {
 		facts   change
 		before  Level
 		level   Level
-		refuse  bool
+		refuse  Refusal
 		reserve ReserveChange
 	}{
-		"enough":                            {facts: free(2048)},
-		"low":                               {facts: free(2047), level: Low},
-		"full":                              {facts: free(1023), level: Full, refuse: true},
-		"a little has been freed":           {facts: free(1100), before: Full, level: Full, refuse: true},
-		"a table has been dropped":          {facts: free(1280), before: Full, level: Low},
-		"something else fills the disk":     {facts: free(100), level: Full, refuse: true, reserve: ReleaseReserve},
-		"the reserve would cause a warning": {facts: all(free(2500), released)},
-		"it is taken again":                 {facts: all(free(2600), released), reserve: TakeReserve},
-		"a replica is full":                 {facts: fullReplica, refuse: true},
-		"but does not stream":               {facts: all(fullReplica, func(f *Facts) { f.Server.Replicas = nil })},
-		"the agent is restarting":           {facts: func(f *Facts) { f.Fleet, f.Server.Refusing = nil, true }, refuse: true},
-		"a replica keeps no such setting":   {facts: all(free(1000), func(f *Facts) { f.Server.Replica = true }), level: Full},
+		"enough":                              {facts: free(2048)},
+		"low":                                 {facts: free(2047), level: Low},
+		"full":                                {facts: free(1023), level: Full, refuse: RefuseWrites},
+		"a little has been freed":             {facts: free(1100), before: Full, level: Full, refuse: RefuseWrites},
+		"a table has been dropped":            {facts: free(1280), before: Full, level: Low},
+		"something else fills the disk":       {facts: free(100), level: Critical, refuse: RefuseConnections, reserve: ReleaseReserve},
+		"a client overrides the refusal":      {facts: free(511), before: Full, level: Critical, refuse: RefuseConnections},
+		"the reserve does not let it back in": {facts: all(free(760), released), before: Critical, level: Critical, refuse: RefuseConnections},
+		"it has filled a replica first":       {facts: all(free(600), critical), level: Full, refuse: RefuseConnections},
+		"only that replica is short of room":  {facts: critical, refuse: RefuseWrites},
+		"the reserve would cause a warning":   {facts: all(free(2500), released)},
+		"it is taken again":                   {facts: all(free(2600), released), reserve: TakeReserve},
+		"a replica is full":                   {facts: fullReplica, refuse: RefuseWrites},
+		"but does not stream":                 {facts: all(fullReplica, func(f *Facts) { f.Server.Replicas = nil })},
+		"the agent is restarting":             {facts: func(f *Facts) { f.Fleet, f.Server.Refusing = nil, true }, refuse: RefuseWrites},
+		"a replica keeps no such setting":     {facts: all(free(1000), func(f *Facts) { f.Server.Replica = true }), level: Full},
 	} {
 		plan, _ := Decide(Memory{space: c.before}, factsWith(asPrimary, c.facts))
-		if plan.Report.Space != c.level || plan.Refuse != c.refuse || plan.Reserve != c.reserve || c.refuse && plan.Report.Writable {
-			t.Errorf("%s: level %q, refuses: %t, reserve: %d", name, plan.Report.Space, plan.Refuse, plan.Reserve)
+		if plan.Report.Space != c.level || plan.Refusal != c.refuse || plan.Reserve != c.reserve {
+			t.Errorf("%s: level %q, refuses: %d, reserve: %d", name, plan.Report.Space, plan.Refusal, plan.Reserve)
 		}
 	}
 }

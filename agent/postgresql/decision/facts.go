@@ -67,7 +67,7 @@ type Processes struct {
 	PostgreSQL bool
 	Tool       bool // initdb, pg_basebackup, pg_rewind or a crash recovery
 	Fetching   bool // that tool reads from the primary
-	// Recovering is the title of PostgreSQL's startup process, which changes as it replays the WAL.
+	// Recovering is the name of the WAL segment in the title of PostgreSQL's startup process, or "".
 	Recovering string
 }
 

@@ -83,6 +83,7 @@ func (p *pass) beginDatabase() {
 
 // awaitCopy starts a copy once the primary has stored what this board needs for one.
 func (p *pass) awaitCopy() {
+	p.plan.AskSource = true
 	switch {
 	case !p.Keys.Sealed() || !p.plan.Config.Passwords.Complete() || p.Keys.Value(versionKey) == "":
 		p.step("waiting for the primary to report its version")
@@ -90,6 +91,13 @@ func (p *pass) awaitCopy() {
 		p.stop(fmt.Sprintf("this card has PostgreSQL %s and the fleet has %s. Flash it with the primary's image",
 			p.Config.Version, p.Keys.Value(versionKey)))
 		p.plan.Report.Needs = NeedsNewCard
+	case p.Old.Exists: // the room was checked before it was set aside
+		p.beginDatabase()
+	case !p.memory.askedSource:
+		p.step("asking the primary for the size of the database")
+	case p.Source != nil && p.Disk.Free < p.roomForCopy():
+		p.stop(fmt.Sprintf("this card has no room for the database. Make %d MB available, or use a larger one", p.roomForCopy()>>20))
+		p.plan.Report.Needs = NeedsRoom
 	default:
 		p.beginDatabase()
 	}

@@ -33,6 +33,7 @@ func TestFirstStart(t *testing.T) {
 		"the agent has just started": {facts: all(first, func(f *Facts) { f.Fleet.Informed = false }), step: "waiting for the agent"},
 
 		"there is a primary":                    {facts: blank, patroni: Allow, step: "copying"},
+		"the card is too small":                 {facts: all(blank, func(f *Facts) { f.Disk.Free = 1 << 30 }), step: "Make 1780 MB", stopped: true},
 		"it has another version":                {facts: all(blank, key(versionKey, "15")), step: "has PostgreSQL 17 and the fleet has 15", stopped: true},
 		"it is a key in a snapshot":             {facts: all(blank, brokenSeal), step: "waiting for the primary"},
 		"a copy lost power":                     {facts: all(blank, partial), move: DiscardCopy, step: "unfinished copy"},
@@ -43,7 +44,8 @@ func TestFirstStart(t *testing.T) {
 		"a restore before the end of the setup": {facts: all(inSetup, atGate, noKeys), step: "starting Patroni"},
 	} {
 		f := factsWith(c.facts)
-		plan := after(f, 0)
+		plan, _ := Decide(Memory{askedSource: true}, f)
+		commit(f.Keys, plan)
 		if plan.Patroni != c.patroni || plan.Move != c.move || f.Keys.Value(FounderKey) != c.founder {
 			t.Errorf("%s: Patroni: %d, move: %d, founder: %q", name, plan.Patroni, plan.Move, f.Keys.Value(FounderKey))
 		}

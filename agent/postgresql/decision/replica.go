@@ -14,18 +14,24 @@ const (
 	stalledLimit = 45 * time.Second
 	// startLimit is for a server that does not answer yet. It syncs all its files after a crash, and shows no progress.
 	startLimit = 2 * time.Minute
+	// briefly is longer than a replica streams or recovers in each round, if it crashes whenever it starts.
+	briefly = 10 * time.Second
 )
 
 const newCard = "set this board up on another SD card, and keep this card until that has finished"
 
 // tendReplica is for a board that has a database while another board is the primary.
 func (p *pass) tendReplica() {
-	if p.streams() {
+	if p.memory.streaming.lastedIf(p.streams(), p.Now) >= briefly {
 		p.memory.stalled = since{}
+		p.memory.furthest = progress{}
 		p.memory.replacing = false
 		return
 	}
 	p.plan.AskSource = true
+	if p.streams() && !p.memory.replacing {
+		return
+	}
 	if p.Old.Exists && p.Server == nil {
 		p.plan.note = "has copied the database, but the new copy has not started. If this lasts, " + newCard
 	}
@@ -35,17 +41,35 @@ func (p *pass) tendReplica() {
 }
 
 func (p *pass) isStalled() bool {
-	if !p.couldFollow() {
+	if recovering := p.memory.tool.lastedIf(p.Patroni.Tool, p.Now); recovering >= briefly || p.Patroni.Fetching || !p.couldFollow() {
 		p.memory.stalled = since{}
+		p.memory.furthest = progress{} // a rewind takes the database back
 		return false
 	}
 	if p.Data.Identifier != "" && p.Data.Identifier != p.Source.Identifier {
 		return true // Patroni does not start on another database
 	}
+	p.memory.furthest = p.memory.furthest.with(p.Facts)
+	lasted := p.memory.stalled.lasted(fmt.Sprint(p.memory.furthest), p.Now)
 	if p.Server != nil {
-		return p.memory.stalled.lasted(fmt.Sprint(p.Server.Position, p.Server.Replayed), p.Now) >= stalledLimit
+		return lasted >= stalledLimit
 	}
-	return p.memory.stalled.lasted("starting "+p.Patroni.Recovering, p.Now) >= startLimit
+	return lasted >= startLimit
+}
+
+// progress is how far a replica has ever got, so that replaying the same WAL after each crash does not count.
+type progress struct {
+	received, replayed uint64
+	segment            string
+}
+
+func (p progress) with(f Facts) progress {
+	p.segment = max(p.segment, f.Patroni.Recovering)
+	if f.Server != nil {
+		p.received = max(p.received, f.Server.Position.End)
+		p.replayed = max(p.replayed, f.Server.Replayed)
+	}
+	return p
 }
 
 // couldFollow reports whether nothing but its own data keeps this board from streaming.
@@ -57,7 +81,7 @@ func (f Facts) couldFollow() bool {
 	if checkpointed := f.Keys.Member(f.Keys.Leader()).Checkpointed; !f.Source.Writable || checkpointed != nil && !*checkpointed {
 		return false
 	}
-	if f.Keys.paused() || f.Patroni.Tool || f.isUnlisted() {
+	if f.Keys.paused() || f.isUnlisted() {
 		return false
 	}
 	return f.Patroni.Patroni || f.Patroni.Waiting
@@ -77,7 +101,7 @@ func (p *pass) copyAgain() {
 		return
 	}
 	const behind = "cannot follow the primary"
-	needed := p.Source.Size + p.Disk.Floor()*5/4
+	needed := p.roomForCopy()
 	switch copier := p.Keys.Value(copyingKey); {
 	case p.Old.Exists:
 		p.needs(NeedsNewCard, behind+", and its last copy does not start. To fix it, "+newCard)
@@ -97,6 +121,9 @@ func (p *pass) copyAgain() {
 			Unchanged: []string{copyingKey, LeaderKey}, Put: map[string]string{copyingKey: p.Config.Member}})
 	}
 }
+
+// roomForCopy includes the space that has to stay free, or the primary would refuse writes once the copy streams.
+func (f Facts) roomForCopy() int64 { return f.Source.Size + f.Disk.Floor()*5/4 }
 
 // mayBeCopying is false for a board that is offline or has given up, so that it does not keep the others waiting.
 func (f Facts) mayBeCopying(member string) bool {

@@ -41,7 +41,7 @@ func (p *pass) reportPrimary() {
 	r.State = Primary
 	r.Streaming, r.Synchronous = p.replicas()
 	r.Asynchronous = !p.Keys.synchronous()
-	r.Refusing = p.plan.Refuse
+	r.Refusing = p.Server.Refusing
 	switch {
 	case r.Refusing:
 		r.Trouble = "a disk is nearly full"

@@ -93,7 +93,8 @@ func (f Facts) setDefaults(settings object) {
 	parameters.setDefault("max_wal_size", fmt.Sprintf(`"%dMB"`, kept*3/4))
 	// A new primary confirms no commit until a replica follows it, and PostgreSQL's default is to try every 5 s.
 	parameters.setDefault("wal_retrieve_retry_interval", `"1s"`)
-	// After a board's address has changed, the old connection holds the replica's slot until this time is up.
+	// After a board's address has changed, a replica waits on its old connection, which also holds its slot.
+	parameters.setDefault("wal_receiver_timeout", `"20s"`)
 	parameters.setDefault("wal_sender_timeout", `"20s"`)
 	postgresql["parameters"] = parameters.encode()
 	settings["postgresql"] = postgresql.encode()

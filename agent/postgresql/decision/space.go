@@ -18,6 +18,22 @@ const (
 	Enough Level = ""
 	Low    Level = "low"  // the owner is warned
 	Full   Level = "full" // the primary refuses ordinary writes
+	// Critical is a disk that has kept filling all the same.
+	Critical Level = "critical"
+)
+
+func (l Level) isFull() bool { return l == Full || l == Critical }
+
+// Refusal is what a primary refuses to keep a disk from filling.
+type Refusal int
+
+// The refusals.
+const (
+	Accept Refusal = iota
+	// RefuseWrites leaves reads alone. But a client can override it, and some drivers do with every transaction.
+	RefuseWrites
+	// RefuseConnections admits only the replicas and the role for repairs.
+	RefuseConnections
 )
 
 // ReserveChange is what happens to the reserve.
@@ -41,7 +57,9 @@ func (d Disk) keptWAL() int64 { return min(max(d.Size/16, 128<<20), 1<<30) }
 // LevelAfter returns the disk's level. A full disk has to gain some room first, or the primary would keep switching.
 func (d Disk) LevelAfter(before Level) Level {
 	switch {
-	case d.Free < d.Floor(), before == Full && d.Free < d.Floor()*5/4:
+	case d.Free < d.Floor()/2, before == Critical && d.Free < d.Floor():
+		return Critical
+	case d.Free < d.Floor(), before.isFull() && d.Free < d.Floor()*5/4:
 		return Full
 	case d.Free < 2*d.Floor():
 		return Low
@@ -61,23 +79,36 @@ func (p *pass) tendSpace() {
 	if p.memory.space != Enough && p.Diverged != "" && p.Server != nil && p.plan.Move == NoMove {
 		p.plan.Move = DiscardDiverged
 	}
-	p.plan.Refuse = p.mustRefuse()
+	p.plan.Refusal = p.refusal()
 }
 
-// mustRefuse reports whether writes would fill a disk. A replica that does not stream is left out: writes do not reach
-// it, and neither would the repair, so it could stop them for good.
-func (p *pass) mustRefuse() bool {
+// refusal keeps writes from filling a disk.
+func (p *pass) refusal() Refusal {
 	if p.Server == nil || p.Server.Replica {
-		return false
+		return Accept
 	}
-	if p.memory.space == Full {
-		return true
+	own, replicas := p.memory.space, p.replicaLevels()
+	switch {
+	// If this board has room, something else is filling the replica's disk, and that must not stop reads too.
+	case own == Critical, own != Enough && slices.Contains(replicas, Critical):
+		return RefuseConnections
+	case own == Full, slices.ContainsFunc(replicas, Level.isFull):
+		return RefuseWrites
+	case p.Server.Refusing && (p.Fleet == nil || !p.Fleet.Informed):
+		return RefuseWrites
 	}
-	if p.Fleet == nil || !p.Fleet.Informed {
-		return p.Server.Refusing
+	return Accept
+}
+
+// replicaLevels leaves out a replica that does not stream. Writes do not reach it, and neither would the repair, so it
+// could stop them for good.
+func (f Facts) replicaLevels() (levels []Level) {
+	if f.Fleet == nil {
+		return nil
 	}
-	return slices.ContainsFunc(p.Server.Replicas, func(r Replica) bool {
-		b, _ := p.Fleet.boardOf(r.Member)
-		return b.current().Space == Full
-	})
+	for _, r := range f.Server.Replicas {
+		b, _ := f.Fleet.boardOf(r.Member)
+		levels = append(levels, b.current().Space)
+	}
+	return levels
 }

@@ -220,10 +220,14 @@ func (j *judgement) judgeWrites() {
 }
 
 func (j *judgement) refusal() problem.Problem {
-	full := j.where(func(b Board) bool { return b.current().Space == Full })
+	full := j.where(func(b Board) bool { return b.current().Space.isFull() })
 	fault := "PostgreSQL refuses ordinary writes, because a disk is nearly full"
 	if len(full) > 0 {
 		fault += " on " + plain.List(namesOf(full), named)
+	}
+	// The boards have the same data. So if one has plenty of room, dropping a table is not the first thing to try.
+	if slices.ContainsFunc(j.Boards, func(b Board) bool { return b.current().Database != "" && b.current().Space == Enough }) {
+		return problem.DatabaseFull.Found(fault).Because(problem.OneDiskFull.Remedy().Or(problem.DatabaseFull.Usual()))
 	}
 	return problem.DatabaseFull.Found(fault)
 }
@@ -245,14 +249,20 @@ func (j *judgement) noPrimary() problem.Problem {
 			remedy = remedy.Or(problem.ForgetDatabase.Remedy())
 		}
 	}
-	for _, b := range j.where(func(b Board) bool { return b.current().Needs == NeedsPatroni || b.current().State == Silent }) {
+	stopped := j.where(func(b Board) bool { return b.current().Needs == NeedsPatroni || b.current().State == Silent })
+	for _, b := range stopped {
 		fault += ". It is not running on " + b.Name
 		remedy = remedy.Then(problem.StartPatroni.Remedy().At(b.ID))
+	}
+	if leader, _ := j.boardOf(j.keys.Leader()); j.keys.Leader() != "" && leader.Online {
+		silent = []Board{leader} // Patroni has chosen it, but its database does not run
+		holders = nil
 	}
 	if len(silent) > 0 && len(holders) == 0 && silent[0].current().Trouble != "" {
 		fault += ". On " + silent[0].Name + ": " + silent[0].current().Trouble
 	}
 	switch {
+	case len(stopped) > 0: // starting it may bring the primary back without any loss
 	case len(holders) > 0:
 		best := slices.MaxFunc(holders, func(a, b Board) int {
 			return cmp.Or(a.Report.Position.compare(b.Report.Position), cmp.Compare(a.ID, b.ID))
@@ -324,22 +334,30 @@ func (j *judgement) judgeReplicas() {
 		p = p.Because(problem.RoomForCopy.Remedy())
 	case r.Needs == NeedsNewCard:
 		p = p.Because(problem.NewCardForReplica.Remedy())
+	case r.State == Silent && r.Trouble != "":
+		p = p.Because(problem.CorrectDatabaseSetup.Remedy())
 	case r.Needs == NeedsPatroni || r.State == Silent:
 		p = p.Because(problem.StartPatroni.Remedy())
 	case r.State == Copying || r.State == Installing:
 		p = p.Because(problem.AwaitDatabase.Remedy())
 	}
-	if len(faults) > 1 {
+	switch {
+	case len(faults) > 1:
 		j.add(p.At(worst.ID))
-		return
+	case worst.current().State == Silent:
+		j.add(p.On(worst.ID).Briefly("nothing looks after PostgreSQL on " + worst.Name))
+	default:
+		j.add(p.On(worst.ID).Briefly("PostgreSQL on " + worst.Name + " does not follow the primary"))
 	}
-	j.add(p.On(worst.ID).Briefly("PostgreSQL on " + worst.Name + " does not follow the primary"))
 }
 
 func replicaFault(b Board) string {
 	r := b.current()
 	switch r.State {
 	case Silent:
+		if r.Trouble != "" {
+			return "the service muster-postgresql cannot work on " + b.Name + " (" + r.Trouble + ")"
+		}
 		return "the service muster-postgresql does not answer on " + b.Name
 	case Installing:
 		return "PostgreSQL is still being installed on " + b.Name

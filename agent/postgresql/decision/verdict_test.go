@@ -50,6 +50,12 @@ func TestVerdict(t *testing.T) {
 		"a failover": {facts: offline("b"), lasted: 59 * time.Second, summary: "no primary", busy: "waiting for a primary"},
 		"no failover": {facts: lostPrimary, lasted: time.Minute, summary: "no primary", problems: "primary broken",
 			says: "put /cards/postgresql/promote you`"},
+		"and the best board runs no Patroni": {facts: all(lostPrimary, board("c", func(b *Board) { b.Report.Needs = NeedsPatroni })),
+			lasted: time.Minute, summary: "no primary", problems: "primary broken", says: "off and on instead$"},
+		"the chosen board does not start": {facts: reports("b", Report{State: Idle, Member: "boss", Trouble: "bad block"}), lasted: time.Minute,
+			summary: "no primary", problems: "primary broken", says: "On boss: bad block"},
+		"the primary's service cannot work": {facts: reports("b", Report{State: Silent, Member: "boss", Trouble: "bad YAML"}), lasted: time.Minute,
+			summary: "primary on boss, synchronous on me, you", problems: "replica weak", says: "on boss (bad YAML); correct"},
 		"after a restore": {facts: all(lostPrimary, brokenSeal), lasted: time.Minute, summary: "no primary", problems: "primary broken",
 			says: "agent forget BOARD"},
 		"all cards were lost": {facts: blank, lasted: time.Minute, summary: "no primary", problems: "primary broken",
@@ -64,7 +70,7 @@ func TestVerdict(t *testing.T) {
 			summary: "primary on boss (not taking writes), no synchronous replica, also streaming to me", busy: "interrupted"},
 		"a disk is low": {facts: primaryWith(func(r *Report) { r.Space = Low }), summary: whole, problems: "space weak", says: "low on boss"},
 		"a disk is full": {facts: primaryWith(func(r *Report) { r.Writable, r.Refusing, r.Space = false, true, Full }),
-			summary: strings.Replace(whole, "boss", "boss (not taking writes)", 1), problems: "full broken", says: "DROP TABLE"},
+			summary: strings.Replace(whole, "boss", "boss (not taking writes)", 1), problems: "full broken", says: "on boss; other boards have room"},
 
 		"the replicas reboot": {facts: all(only(), offline("a"), offline("c")), lasted: 2 * time.Minute,
 			summary: "primary on boss, no synchronous replica", busy: "synchronous replica"},
@@ -102,7 +108,7 @@ func TestVerdict(t *testing.T) {
 				problems = append(problems, fmt.Sprint(strings.TrimPrefix(p.ID, "postgresql/"), " ", p.Grade))
 				texts = append(texts, p.Text())
 			}
-			if strings.Join(problems, ", ") != c.problems || !strings.Contains(strings.Join(texts, "\n"), c.says) {
+			if strings.Join(problems, ", ") != c.problems || !strings.Contains(strings.Join(texts, "\n")+"$", c.says) {
 				t.Errorf("the problems are %q: %q", problems, texts)
 			}
 		})
