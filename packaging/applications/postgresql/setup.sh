@@ -44,12 +44,13 @@ update() {
   # The owner may have removed the database.
   [ -e $config ] || return 0
   retire_scripts
-  # The service runs as postgres. Once that user owns these folders, root no longer touches anything in them.
-  for folder in /etc/patroni /var/backups/postgresql; do
-    mkdir -p $folder
-    [ "$(stat --format=%U $folder)" != root ] || chown --recursive --no-dereference postgres:postgres $folder
-  done
-  chmod o= /var/backups/postgresql
+  # The service runs as postgres, and replaces files in these folders. Those of Patroni keep their owner, because
+  # PostgreSQL refuses a key of its own user that a group may read.
+  chown postgres /etc/patroni
+  dumps=/var/backups/postgresql
+  mkdir -p $dumps
+  chmod o= $dumps
+  [ "$(stat --format=%U $dumps)" != root ] || chown --recursive --no-dereference postgres:postgres $dumps
   install_file sbin/muster-postgresql /usr/local/sbin/muster-postgresql
   install_file systemd/patroni.service.d/muster.conf /etc/systemd/system/patroni.service.d/muster.conf
   reload_units
