@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"gopkg.in/yaml.v3"
 
@@ -136,9 +137,13 @@ func (c *config) facts() decision.Config {
 		Verifies: logins.Replication.ChannelBinding == "require"}
 }
 
+// loginTimeout allows for a busy board, because etcd hashes a password slowly on purpose.
+const loginTimeout = 8 * time.Second
+
 func (c *config) etcdClient() etcd.ClientConfig {
 	e := c.Etcd
-	client := etcd.ClientConfig{CA: e.CA, Cert: e.Cert, Key: e.Key, User: e.Username, Password: e.Password}
+	client := etcd.ClientConfig{CA: e.CA, Cert: e.Cert, Key: e.Key, User: e.Username, Password: e.Password,
+		DialTimeout: loginTimeout}
 	for _, host := range e.Hosts {
 		client.Endpoints = append(client.Endpoints, cmp.Or(e.Protocol, "http")+"://"+host)
 	}

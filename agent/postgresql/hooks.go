@@ -45,7 +45,7 @@ func MayPromote(ctx context.Context) error {
 	defer etcd.close()
 	keys, err := etcd.read(ctx, c, decision.SealKey)
 	// After a refusal Patroni waits 20 s, so a moment without etcd is worth waiting for.
-	for tries := 3; err != nil && tries > 0 && wake.Sleep(ctx, time.Second); tries-- {
+	for tries := 2; err != nil && tries > 0 && wake.Sleep(ctx, time.Second); tries-- {
 		keys, err = etcd.read(ctx, c, decision.SealKey)
 	}
 	if err == nil && !keys.Sealed() {

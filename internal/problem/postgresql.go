@@ -35,7 +35,7 @@ var (
 		Brief:   "PostgreSQL refuses writes, because a disk is nearly full",
 		Meaning: "PostgreSQL refuses ordinary writes, because the disk of one of its boards is [nearly full](../recipes/cards.md#full-disks)",
 		Remedy: "[discard] drop or truncate a table that you can spare, and writes resume automatically: " +
-			"psql 'service=main user=muster_repair' -c 'DROP TABLE NAME'"})
+			"psql 'service=main user=muster_repair dbname=postgres' -c 'DROP TABLE NAME'"})
 	OneDiskFull = cause("postgresql/one-disk", "[space] other boards have room, so free space on that board, or switch "+
 		"it off and give it a new SD card. Writes then resume automatically")
 	SingleCopy = warning(Kind{ID: "postgresql/single", Grade: Broken, Scope: OfCluster,

@@ -88,7 +88,8 @@ type Memory struct {
 	askedSource bool
 	replacing   bool // Patroni is being stopped, so that the database can be copied again
 	positions   since
-	departed    bool // PostgreSQL is being stopped for a departure
+	departed    bool      // PostgreSQL is being stopped for a departure
+	handedOver  time.Time // when this board stopped being the primary for that
 }
 
 // since remembers for how long something has looked the same.

@@ -160,3 +160,21 @@ func TestDeparture(t *testing.T) {
 		}
 	}
 }
+
+func TestAFormerPrimaryStaysUntilItsSuccessorIsPromoted(t *testing.T) {
+	reboots := func(f *Facts) { f.Departing = true }
+	_, memory := Decide(Memory{}, factsWith(reboots, asPrimary))
+	for name, c := range map[string]struct {
+		facts change
+		want  Departure
+	}{
+		"the lock is free":     {noLeader, Stopping},
+		"a replica has it":     {key(membersPrefix+"boss", `{"role":"replica"}`), Stopping},
+		"that one is promoted": {key(membersPrefix+"boss", `{"role":"primary"}`), Departed},
+		"none comes":           {all(noLeader, func(f *Facts) { f.Now = start.Add(successorLimit) }), Departed},
+	} {
+		if plan, _ := Decide(memory, factsWith(reboots, atGate, c.facts)); plan.Departure != c.want {
+			t.Errorf("%s: %q", name, plan.Departure)
+		}
+	}
+}

@@ -1,6 +1,12 @@
 package decision
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
+
+// successorLimit bounds the wait for the next primary, which may need this board to return.
+const successorLimit = 30 * time.Second
 
 // Departure says how far a board has got with stopping PostgreSQL for a reboot or a leave.
 type Departure string
@@ -19,6 +25,7 @@ const (
 func (p *pass) depart() {
 	if !p.Departing && !p.Left {
 		p.memory.departed = false
+		p.memory.handedOver = time.Time{}
 		return
 	}
 	if p.isPrimary() && !p.memory.departed {
@@ -32,14 +39,25 @@ func (p *pass) depart() {
 		}
 		// Writes fail during the checkpoint of the shutdown, so this one does most of its work beforehand.
 		p.plan.Checkpoint = true
+		if len(p.Server.Replicas) > 0 {
+			p.memory.handedOver = p.Now
+		}
 	}
 	p.memory.departed = true
 	p.plan.Patroni = Stop
 	p.plan.Move = NoMove
 	p.plan.Departure = Stopping
-	if !p.Patroni.Patroni && !p.Patroni.PostgreSQL {
+	if p.Patroni.Patroni || p.Patroni.PostgreSQL {
+		return
+	}
+	// This board's etcd member goes next. An election in the middle of the promotion would delay that by many seconds.
+	if p.Now.Sub(p.memory.handedOver) >= successorLimit || p.hasSuccessor() {
 		p.plan.Departure = Departed
 	}
+}
+
+func (f Facts) hasSuccessor() bool {
+	return f.hasOtherLeader() && f.Keys.Member(f.Keys.Leader()).isPrimary()
 }
 
 // canHandOver reports whether Patroni would promote a replica at once. In quorum mode, all candidates have to answer.

@@ -74,7 +74,7 @@ func board(id string, edit func(*Board)) change {
 	}
 }
 
-func reports(id string, r Report) change { return board(id, func(b *Board) { b.Report = &r }) }
+func reports(id string, r Report) change { return board(id, func(b *Board) { b.Report = new(r) }) }
 
 func offline(id string) change { return board(id, func(b *Board) { b.Online = false }) }
 

@@ -93,9 +93,12 @@ func (k Keys) decode[T syncState | Member | settingsInForce](key string) (value 
 type Member struct {
 	URL     string `json:"conn_url"`
 	Version string `json:"version"`
+	Role    string `json:"role"`
 	// Checkpointed is false while a new primary is not ready to be the source of pg_rewind.
 	Checkpointed *bool `json:"checkpoint_after_promote"`
 }
+
+func (m Member) isPrimary() bool { return m.Role == "primary" || m.Role == "master" }
 
 // Member returns the entry of a Patroni member.
 func (k Keys) Member(name string) Member { return k.decode[Member](membersPrefix + name) }
