@@ -41,15 +41,24 @@ func MayPromote(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	timeline, err := newestTimeline(c.PostgreSQL.Data)
+	if err != nil {
+		return err
+	}
 	var etcd store
 	defer etcd.close()
-	keys, err := etcd.read(ctx, c, decision.SealKey)
+	keys, err := etcd.read(ctx, c, decision.SealKey, decision.HistoryKey)
 	// After a refusal Patroni waits 20 s, so a moment without etcd is worth waiting for.
 	for tries := 2; err != nil && tries > 0 && wake.Sleep(ctx, time.Second); tries-- {
-		keys, err = etcd.read(ctx, c, decision.SealKey)
+		keys, err = etcd.read(ctx, c, decision.SealKey, decision.HistoryKey)
 	}
-	if err == nil && !keys.Sealed() {
-		return errors.New("not promoting this board, because etcd's data was restored, and another board may have newer commits")
+	if err != nil {
+		return err
 	}
-	return err
+	transactions, refusal := decision.CheckPromotion(*keys, timeline)
+	for _, t := range transactions {
+		_, err := etcd.commit(ctx, keys, t)
+		refusal = errors.Join(refusal, err)
+	}
+	return refusal
 }

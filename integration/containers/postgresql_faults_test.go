@@ -35,6 +35,7 @@ func TestPostgreSQLFaults(t *testing.T) {
 		{"renamed boards", (*site).renameAndCutPower},
 		{"a failover in a load", (*site).loseThePrimaryInALoad},
 		{"a former primary", (*site).rejoinAfterMuchWAL},
+		{"a stolen lock", (*site).returnWithTheLock},
 		{"a verified first copy", (*site).leaveAndCopyAgain},
 		{"full cards", func(s *site) { s.fillCards(false) }},
 		{"a client that insists", func(s *site) { s.fillCards(true) }},
@@ -165,6 +166,30 @@ func (s *site) rejoinAfterMuchWAL() {
 		}
 		s.dropLoad()
 	}
+}
+
+// returnWithTheLock does what Patroni 3.0 may do when a primary's cable is plugged in again. It still sees the keys from
+// before the failover, and overwrites the new primary's lock.
+func (s *site) returnWithTheLock() {
+	former, began := s.primary(), time.Now()
+	member := s.types("agent etcdctl get --print-value-only /service/main/leader")
+	signal := func(name string) {
+		must(s.t, former, "systemctl", "kill", "--kill-whom=main", "--signal="+name, "patroni")
+	}
+	logged := func(text string) string {
+		return fmt.Sprintf("journalctl --unit=patroni --since=@%d --grep='%s'", began.Unix(), text)
+	}
+	former.wired.Unplug()
+	s.away[former] = true
+	awaitShell(s.t, former, logged("entering standby mode"))
+	eventually(s.t, "another primary confirms commits", func(context.Context) error { return s.truth() })
+	signal("STOP")
+	former.wired.Plug()
+	delete(s.away, former)
+	awaitShell(s.t, former, "agent etcdctl get /service/main/leader")
+	s.repeat("agent etcdctl put /service/main/leader " + member)
+	signal("CONT")
+	awaitShell(s.t, former, logged("pre_promote script"))
 }
 
 // leaveAndCopyAgain lets the primary leave. The next one asks that board's new card for the plain password, as an impostor

@@ -240,7 +240,11 @@ func (j *judgement) noPrimary() problem.Problem {
 	fault := problem.NoPrimary.Brief
 	var remedy problem.Remedy
 	if !j.keys.Sealed() && len(holders) > 0 {
-		fault += " until all boards have compared their data, because etcd's data was restored or recovered"
+		cause := "etcd's data was restored or recovered"
+		if j.keys.Value(SealKey) == supersededSeal {
+			cause = "a former primary has returned and taken Patroni's lock"
+		}
+		fault += " until all boards have compared their data, because " + cause
 	}
 	if len(offline) > 0 {
 		fault += ". Offline: " + plain.List(namesOf(offline), named)
