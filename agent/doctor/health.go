@@ -73,14 +73,17 @@ func healthOf(f fleet, d Diagnosis) control.Health {
 	return health(control.LevelOK, "All is well")
 }
 
-// sqlWritesWork is also false in the seconds before gossip misses a board that PostgreSQL needs, when only its etcd
-// member is known to be down.
+// sqlWritesWork is also false in the seconds before PostgreSQL's verdict misses a board that it needs, when only gossip
+// or the list of etcd's members shows that the board is down.
 func sqlWritesWork(f fleet) bool {
 	if f.status == nil || f.status.PostgreSQL == nil {
 		return true
 	}
 	database := f.status.PostgreSQL
-	isUp := func(name string) bool { return !slices.Contains(f.status.Margin.Down, name) }
+	gone := namesOf(f.where(func(b *board) bool { return b.seen.Standing == string(bootstrap.Gone) }))
+	isUp := func(name string) bool {
+		return !slices.Contains(f.status.Margin.Down, name) && !slices.Contains(gone, name)
+	}
 	if len(database.Synchronous) > 0 && !slices.ContainsFunc(database.Synchronous, isUp) {
 		return false
 	}

@@ -30,6 +30,8 @@ func TestPostgreSQLDecidesTheHeadlineAndThePings(t *testing.T) {
 		"the primary is off": {[]change{fails, offline(4)}, "weak", "etcd still works, but", false},
 		"only its member is known to be": {[]change{works, offline(2), func(s *control.Status) { s.PostgreSQL.Primary = new("pi-2") }},
 			"broken", "etcd still works, but", false},
+		"a standby, before the next verdict": {[]change{works, offline(4), func(s *control.Status) { s.PostgreSQL.Primary = new("pi-4") }},
+			"weak", "etcd still works, but", false},
 		"its writes are not known":     {[]change{database(nil, ""), offline(4)}, "weak", "etcd still works, but", false},
 		"a replica does not stream":    {[]change{works, warns(problem.ReplicaIdle.Found("x"))}, "weak", "etcd is healthy, but PostgreSQL", true},
 		"no second board has the rows": {[]change{works, warns(problem.SingleCopy.Found("x"))}, "broken", "etcd is healthy, but only one board", false},
