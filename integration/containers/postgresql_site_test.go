@@ -290,5 +290,7 @@ func (s *site) namedStep(status outside.Status) string {
 func (s *site) take(step string) {
 	s.note("the owner follows a hint")
 	s.mayLose = s.mayLose || strings.HasPrefix(step, "agent etcdctl")
-	s.repeat("export PGSERVICEFILE=service; " + fetchService + " >service; " + step)
+	// The status lags by seconds, so the step may no longer be needed or possible. If it still is, the status names it again.
+	said, err := s.try(s.t.Context(), "export PGSERVICEFILE=service; "+fetchService+" >service; "+step)
+	s.note("$ %s\n%s (error: %v)", step, said, err)
 }
