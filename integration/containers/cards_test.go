@@ -3,6 +3,7 @@ package containers
 import (
 	"bytes"
 	"context"
+	"encoding/base64"
 	"fmt"
 	"os"
 	"os/exec"
@@ -165,6 +166,9 @@ func bootStock(t *testing.T, b *Board) {
 func onCard(t *testing.T, b *Board, name string) []byte {
 	t.Helper()
 	data, err := os.ReadFile(b.upper(name))
+	if b.carded && b.isOn() { // only the board has mounted such a card
+		data, err = base64.StdEncoding.DecodeString(must(t, b, "base64", "--wrap=0", name))
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
