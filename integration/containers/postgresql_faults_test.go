@@ -30,7 +30,7 @@ func TestPostgreSQLFaults(t *testing.T) {
 		name string
 		do   func(*site)
 	}{
-		{"planned reboots", (*site).rebootWithShortPauses},
+		{"planned reboots", func(s *site) { s.rebootWithShortPauses(testtier.Timed(t)) }},
 		{"the API's password", (*site).guardTheAPI},
 		{"renamed boards", (*site).renameAndCutPower},
 		{"a failover in a load", (*site).loseThePrimaryInALoad},
@@ -50,7 +50,7 @@ func TestPostgreSQLFaults(t *testing.T) {
 	}
 }
 
-func (s *site) rebootWithShortPauses() {
+func (s *site) rebootWithShortPauses(limits testtier.Limits) {
 	for _, role := range []string{"primary", "synchronous replica", "primary", "primary"} {
 		victim := s.db.awaitSynchronous()
 		if role == "primary" {
@@ -61,7 +61,7 @@ func (s *site) rebootWithShortPauses() {
 		eventually(s.t, "the database is whole", func(context.Context) error { return s.truth() })
 		pause := s.writer.takeLongestPause()
 		// A failover that was not prepared waits for a lease of 20 s, or for several loops of Patroni.
-		testtier.Timed(s.t).AtMost("the pause at a reboot of the "+role, pause, 5*time.Second)
+		limits.AtMost("the pause at a reboot of the "+role, pause, 5*time.Second)
 		if role == "primary" {
 			mustContain(s.t, said, "PostgreSQL's primary")
 		}
