@@ -1,6 +1,7 @@
 package decision
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 )
@@ -12,8 +13,9 @@ const HistoryKey = PatroniPrefix + "history"
 const supersededSeal = "broken by a former primary"
 
 var (
-	errUnsealed = errors.New("not promoting this board, because Patroni's keys cannot be trusted, and another board may have newer commits")
-	errBehind   = errors.New("not promoting this board, because it has missed a failover, and another board may have newer commits")
+	errUnsealed  = errors.New("not promoting this board, because Patroni's keys cannot be trusted, and another board may have newer commits")
+	errNoHistory = errors.New("not promoting this board, because the list of failovers in " + HistoryKey + " cannot be read")
+	errBehind    = errors.New("not promoting this board, because it has missed a failover, and another board may have newer commits")
 )
 
 // CheckPromotion returns an error if Patroni must not promote a board whose newest WAL is on this timeline, and the
@@ -26,18 +28,22 @@ func CheckPromotion(k Keys, timeline uint32) ([]Transaction, error) {
 	if !k.Sealed() {
 		return nil, errUnsealed
 	}
-	if timeline > k.lastEndedTimeline() {
-		return nil, nil
+	election := []Transaction{{Unchanged: []string{SealKey}, Put: map[string]string{SealKey: supersededSeal}}}
+	switch ended, err := k.lastEndedTimeline(); {
+	case err != nil:
+		return election, errNoHistory
+	case timeline <= ended:
+		return election, errBehind
 	}
-	return []Transaction{{Unchanged: []string{SealKey}, Put: map[string]string{SealKey: supersededSeal}}}, errBehind
+	return nil, nil
 }
 
-// lastEndedTimeline returns 0 before the first failover. Like Patroni, it takes an invalid history for an empty one.
-func (k Keys) lastEndedTimeline() (timeline uint32) {
+// lastEndedTimeline returns 0 before the first failover.
+func (k Keys) lastEndedTimeline() (timeline uint32, err error) {
 	var lines [][1]uint32 // the timeline is the first of several columns
-	_ = json.Unmarshal([]byte(k.Value(HistoryKey)), &lines)
+	err = json.Unmarshal([]byte(cmp.Or(k.Value(HistoryKey), "[]")), &lines)
 	for _, line := range lines {
 		timeline = max(timeline, line[0])
 	}
-	return timeline
+	return timeline, err
 }

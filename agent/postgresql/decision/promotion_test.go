@@ -17,6 +17,7 @@ func TestPromotion(t *testing.T) {
 		"on the present timeline":     {twoFailovers, 3, nil},
 		"the history is not yet told": {twoFailovers, 4, nil},
 		"a former primary":            {twoFailovers, 2, errBehind},
+		"the history is damaged":      {key(HistoryKey, `[[1,131234808],[2`), 3, errNoHistory},
 		"no WAL was found":            {all(), 0, errBehind},
 		"after a restore":             {all(twoFailovers, brokenSeal), 3, errUnsealed},
 	} {
