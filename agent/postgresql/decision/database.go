@@ -45,7 +45,7 @@ func (p *pass) tendDatabase() {
 }
 
 func (p *pass) tendWithoutEtcd(lasted time.Duration) {
-	p.memory.stalled = since{}
+	p.pauseStall()
 	p.memory.unlisted = since{}
 	p.memory.positions = since{}
 	p.step("waiting for etcd")

@@ -140,6 +140,30 @@ func TestProgressOrAnotherPrimaryRestartsThePatience(t *testing.T) {
 	}
 }
 
+// A busy board misses an answer now and then, which says nothing about its replica.
+func TestAnInterruptionOnlyPausesThePatience(t *testing.T) {
+	for name, interruption := range map[string]change{
+		"the primary does not answer": func(f *Facts) { f.Source = nil },
+		"etcd does not answer":        noEtcd,
+		"Patroni's key has expired":   key(membersPrefix+"me", ""),
+		"systemd restarts Patroni":    func(f *Facts) { f.Patroni.Patroni = false },
+	} {
+		var memory Memory
+		var lasted time.Duration
+		for ; !memory.replacing && lasted < 10*time.Minute; lasted += time.Second {
+			f := factsWith(notStreams)
+			if lasted%(20*time.Second) >= 10*time.Second {
+				interruption(&f)
+			}
+			f.Now = start.Add(lasted)
+			_, memory = Decide(memory, f)
+		}
+		if want := 2 * stalledLimit; (lasted - want).Abs() > 10*time.Second {
+			t.Errorf("%s half of the time: the copy begins after %v, want about %v", name, lasted, want)
+		}
+	}
+}
+
 func TestAReplicaThatCrashesWheneverItStartsIsCopied(t *testing.T) {
 	rounds := []Facts{factsWith(noServer), factsWith(noServer, func(f *Facts) { f.Patroni.Recovering = "01" }), factsWith(notStreams),
 		factsWith(), factsWith(noServer, func(f *Facts) { f.Patroni.Tool = true })}

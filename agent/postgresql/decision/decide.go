@@ -76,6 +76,7 @@ type Progress struct {
 // Memory is what one pass hands to the next. A service that restarts only loses its patience so far.
 type Memory struct {
 	started     time.Time
+	lastPass    time.Time
 	space       Level
 	source      string // the primary and the addresses in the last pass
 	unlisted    since  // Patroni runs, but has no key in etcd
@@ -139,6 +140,7 @@ func Decide(m Memory, f Facts) (Plan, Memory) {
 	p.depart()
 	p.report()
 	p.memory.askedSource = p.plan.AskSource
+	p.memory.lastPass = f.Now
 	return p.plan, p.memory
 }
 

@@ -41,9 +41,13 @@ func (p *pass) tendReplica() {
 }
 
 func (p *pass) isStalled() bool {
-	if recovering := p.memory.tool.lastedIf(p.Patroni.Tool, p.Now); recovering >= briefly || p.Patroni.Fetching || !p.couldFollow() {
+	if recovering := p.memory.tool.lastedIf(p.Patroni.Tool, p.Now); recovering >= briefly || p.Patroni.Fetching {
 		p.memory.stalled = since{}
 		p.memory.furthest = progress{} // a rewind takes the database back
+		return false
+	}
+	if !p.couldFollow() {
+		p.pauseStall()
 		return false
 	}
 	if p.Data.Identifier != "" && p.Data.Identifier != p.Source.Identifier {
@@ -55,6 +59,12 @@ func (p *pass) isStalled() bool {
 		return lasted >= stalledLimit
 	}
 	return lasted >= startLimit
+}
+
+// pauseStall leaves the time since the last pass out of a stall, because something else may have kept the replica from
+// following. To start again from zero would keep a busy board, which often misses an answer, from ever being repaired.
+func (p *pass) pauseStall() {
+	p.memory.stalled.from = p.memory.stalled.from.Add(p.Now.Sub(p.memory.lastPass))
 }
 
 // progress is how far a replica has ever got, so that replaying the same WAL after each crash does not count.
