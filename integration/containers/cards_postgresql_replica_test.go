@@ -68,6 +68,11 @@ func TestCardsPostgreSQLStaleReplica(t *testing.T) {
 			"--grep=rewind|crash recovery|Exception|Local timeline")
 		t.Logf("Patroni on the former primary:\n%s", text)
 	}()
+	// Its rewound database never accepts connections, so the service waits for two minutes first.
+	outside.Eventually(t, "the former primary sets its database aside", setupLimit, func(ctx context.Context) error {
+		_, err := try(ctx, primary, "journalctl", "--boot", "--unit=muster-postgresql", "--grep=set the database aside")
+		return err
+	})
 	db.add("after the former primary has copied the database", 2)
 	o.awaitStatus("^All is well")
 	outside.Eventually(t, "the old database is removed", takeOver, func(ctx context.Context) error {
