@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"muster/agent/postgresql/decision"
 	"muster/bootstrap"
 	"muster/internal/problem"
 )
@@ -28,6 +29,8 @@ type Reports struct {
 	Rollout *Rollout `json:"rollout"`
 	// Capacity is the same as in [Status].
 	Capacity *Capacity `json:"capacity"`
+	// PostgreSQL is the same as in [Status].
+	PostgreSQL *decision.Summary `json:"postgresql,omitempty"`
 
 	// The remaining fields are set only by [Client.Probe].
 

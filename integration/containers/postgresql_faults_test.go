@@ -67,6 +67,7 @@ func (s *site) rebootWithShortPauses(limits testtier.Limits) {
 		}
 		s.mustBeWhole("a reboot")
 	}
+	mustContain(s.t, s.repeat("agent reboot --all --yes"), "PostgreSQL's primary moves")
 }
 
 // guardTheAPI looks for the password in all that the boards receive during a failover, and then uses it from the laptop.

@@ -106,7 +106,7 @@ func (v *View) reports(answers []control.Report, silent []string, own control.Re
 	slices.SortFunc(answers, func(a, b control.Report) int { return cmp.Compare(a.Name, b.Name) })
 	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...),
 		Certificates: v.externalCertificates(), BackupAge: v.backupAge(nil),
-		Capacity: v.capacity()}
+		Capacity: v.capacity(), PostgreSQL: v.PostgreSQL}
 	if v.Profile != nil {
 		out.Cluster, out.Rollout = v.Profile.Cluster, v.Rollout
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"muster/agent/control"
+	"muster/agent/postgresql/decision"
 )
 
 // HoldsOnlyCopy reports whether the board of this status is PostgreSQL's primary, and no replica could take over.
@@ -27,4 +28,16 @@ func HandOverText(s control.Status) string {
 		return " It is PostgreSQL's synchronous replica, and hands that role back first."
 	}
 	return ""
+}
+
+// RebootAllText says what happens to PostgreSQL when all boards reboot in turn, or returns "" if it has no primary.
+func RebootAllText(s *decision.Summary) string {
+	switch {
+	case s == nil || s.Primary == nil:
+		return ""
+	case len(s.Streaming) == 0:
+		return "PostgreSQL has no replica, so it will be unavailable while " + *s.Primary + " reboots."
+	}
+	return "PostgreSQL's primary moves to another board before it reboots. That ends all SQL sessions, and " +
+		"interrupts writes for a few seconds."
 }

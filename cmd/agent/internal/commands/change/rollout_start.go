@@ -143,9 +143,8 @@ func startText(request signed.Request, boards []signed.Candidate, reports contro
 		lines = append(lines, "This will start "+rolloutSummary(request)+", which no online board needs.")
 	case request.Kind == rollout.Reboot:
 		lines = append(lines, fmt.Sprintf("This will reboot %s, one at a time (%s).", count, estimate))
-		if s := reports.Status; s != nil && s.PostgreSQL != nil {
-			lines = append(lines, "PostgreSQL's primary moves to another board before it reboots. That ends all SQL "+
-				"sessions, and interrupts writes for a few seconds.")
+		if text := output.RebootAllText(reports.PostgreSQL); text != "" {
+			lines = append(lines, text)
 		}
 		if onBoard {
 			lines = append(lines, "This board's reboot ends the command, but the rollout continues.")
