@@ -165,6 +165,7 @@ func askSource(ctx context.Context, c decision.Config, host, port string) (*deci
 	text, err := ask("user=postgres", c.Passwords.Superuser, `SELECT json_build_object(
 		'identifier', (pg_control_system()).system_identifier::text,
 		'size', (SELECT sum(pg_database_size(oid)) FROM pg_database),
+		'refusing', current_setting('muster.refusing', true) = 'on',
 		'writable', current_setting('transaction_read_only') = 'off')`)
 	if err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ var (
 		"[last-resort] if they will never return, run `agent forget BOARD` for each. Commits that only they have are lost")
 	ChoosePrimary = cause("postgresql/choose", "[last-resort risky] if no other board with the database will return, "+
 		"promote the one with the newest data: `agent etcdctl put /cards/postgresql/promote {BOARD}`. Commits that it lacks are lost")
-	StartOverDatabase = cause("postgresql/lost", "[last-resort] if no board with the database will return, let the "+
+	StartOverDatabase = cause("postgresql/lost", "[last-resort] if every copy of the database is lost, let the "+
 		"boards create an empty one with `agent etcdctl del --prefix /service/main/`\n"+
 		"[if] then load a dump, as \"Restore a dump\" in docs/recipes/cards.md describes")
 	StartPatroni = cause("postgresql/stopped", "[there] run `agent reboot`, which starts PostgreSQL again\n"+
@@ -56,7 +56,8 @@ var (
 	DatabaseSpace = warning(Kind{ID: "postgresql/space", Grade: Weak, Scope: OfCluster,
 		Brief:   "the disk of PostgreSQL is running low",
 		Meaning: "a board with PostgreSQL is [running out of disk space](../recipes/cards.md#full-disks)",
-		Remedy:  "[space] make the database smaller, or move the boards to larger SD cards, one at a time"})
+		Remedy: "[space] make the database smaller\n" +
+			"[if or] if the status lists a synchronous replica, you can move the boards to larger SD cards, one at a time"})
 
 	LeaveWithOnlyCopy = cause("postgresql/only-copy", "[power] switch on the other boards with PostgreSQL, and wait "+
 		"until `agent status` lists a synchronous replica")

@@ -31,6 +31,8 @@ func TestDatabase(t *testing.T) {
 		"pg_rewind is running":        {facts: all(noServer, func(f *Facts) { f.Patroni.Tool = true }), lasted: long, patroni: Allow},
 		"the primary does not answer": {facts: all(notStreams, func(f *Facts) { f.Source = nil }), lasted: long, patroni: Allow},
 		"the primary refuses writes":  {facts: all(notStreams, func(f *Facts) { f.Source.Writable = false }), lasted: long, patroni: Allow},
+		"but only because its disk is full": {facts: all(notStreams, func(f *Facts) { f.Source.Writable, f.Source.Refusing = false, true }),
+			lasted: long, patroni: Stop, keys: keys{copyingKey: "me"}, note: "is copying"},
 		"the primary has no checkpoint yet": {facts: all(notStreams, key(membersPrefix+"boss", `{"checkpoint_after_promote":false}`)),
 			lasted: long, patroni: Allow},
 		"Patroni is paused":    {facts: all(notStreams, key(settingsKey, `{"pause":true}`)), lasted: long, patroni: Allow},

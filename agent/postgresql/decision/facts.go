@@ -103,6 +103,7 @@ type Source struct {
 	Identifier string `json:"identifier"`
 	Size       int64  `json:"size"` // of all databases, in bytes
 	Writable   bool   `json:"writable"`
+	Refusing   bool   `json:"refusing"` // it is not writable only because a disk is nearly full
 }
 
 func (f Facts) isPrimary() bool {

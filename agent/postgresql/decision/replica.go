@@ -87,8 +87,13 @@ func (f Facts) couldFollow() bool {
 	if f.Source == nil || f.Source.Identifier != f.Keys.Value(IdentifierKey) || !f.Keys.Sealed() {
 		return false
 	}
-	// Patroni rewinds only from a primary that takes writes, and has finished its first checkpoint.
-	if checkpointed := f.Keys.Member(f.Keys.Leader()).Checkpointed; !f.Source.Writable || checkpointed != nil && !*checkpointed {
+	// Patroni rewinds only from a primary that takes writes. But one with a full disk needs a second copy all the more,
+	// so that its card can be replaced.
+	if !f.Source.Writable && !f.Source.Refusing {
+		return false
+	}
+	// It also waits for the primary's first checkpoint.
+	if checkpointed := f.Keys.Member(f.Keys.Leader()).Checkpointed; checkpointed != nil && !*checkpointed {
 		return false
 	}
 	if f.Keys.paused() || f.isUnlisted() {

@@ -225,11 +225,16 @@ func (j *judgement) refusal() problem.Problem {
 	if len(full) > 0 {
 		fault += " on " + plain.List(namesOf(full), named)
 	}
-	// The boards have the same data. So if one has plenty of room, dropping a table is not the first thing to try.
-	if slices.ContainsFunc(j.Boards, func(b Board) bool { return b.current().Database != "" && b.current().Space == Enough }) {
+	// If a board has all the data and still plenty of room, dropping a table is not the first thing to try. Any other
+	// board may have room only because it lacks the rows, and the full card may then be their only copy.
+	if slices.ContainsFunc(j.Boards, func(b Board) bool { return j.confirmsCommits(b) && b.current().Space == Enough }) {
 		return problem.DatabaseFull.Found(fault).Because(problem.OneDiskFull.Remedy().Or(problem.DatabaseFull.Usual()))
 	}
 	return problem.DatabaseFull.Found(fault)
+}
+
+func (j *judgement) confirmsCommits(b Board) bool {
+	return b.ID == j.primary.ID || slices.Contains(j.Summary.Synchronous, b.Name)
 }
 
 // noPrimary explains why Patroni has not promoted a board.
@@ -237,6 +242,7 @@ func (j *judgement) noPrimary() problem.Problem {
 	holders := j.where(func(b Board) bool { return b.current().Position != Position{} })
 	offline := j.where(func(b Board) bool { return !b.Online })
 	silent := j.where(func(b Board) bool { return b.Online && !b.current().Empty && b.current().Position == Position{} })
+	unheard := j.where(func(b Board) bool { return b.Online && b.Report == nil && j.runsIt(b) })
 	fault := problem.NoPrimary.Brief
 	var remedy problem.Remedy
 	if !j.keys.Sealed() && len(holders) > 0 {
@@ -272,7 +278,11 @@ func (j *judgement) noPrimary() problem.Problem {
 			return cmp.Or(a.Report.Position.compare(b.Report.Position), cmp.Compare(a.ID, b.ID))
 		})
 		remedy = remedy.Or(problem.ChoosePrimary.Remedy(quote.Shell(best.Name)))
-	case !slices.ContainsFunc(silent, func(b Board) bool { return b.Report != nil }):
+	case slices.ContainsFunc(silent, func(b Board) bool { return b.Report != nil }): // its database may still start
+	case len(unheard) > 0: // it may run an older version, or have a new card without PostgreSQL
+		fault += ". No report from " + plain.List(namesOf(unheard), named) + ", which may have the database"
+		remedy = remedy.Then(problem.AwaitDatabase.Remedy()).Or(problem.StartOverDatabase.Remedy())
+	default:
 		fault += ". No online board has the database"
 		remedy = remedy.Or(problem.StartOverDatabase.Remedy())
 	}
