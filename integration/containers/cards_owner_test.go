@@ -212,8 +212,11 @@ func (o cardOwner) awaitProgress(n int, words string) {
 // awaitOnCard waits until a file exists on a board.
 func awaitOnCard(t *testing.T, b *Board, name string) {
 	t.Helper()
-	outside.Eventually(t, fmt.Sprintf("board %d has %s", b.Index, name), setupLimit, func(context.Context) error {
+	outside.Eventually(t, fmt.Sprintf("board %d has %s", b.Index, name), setupLimit, func(ctx context.Context) error {
 		_, err := os.Stat(b.upper(name))
+		if b.carded && b.isOn() { // only the board has mounted such a card
+			_, err = try(ctx, b, "test", "-e", name)
+		}
 		return err
 	})
 }

@@ -133,5 +133,5 @@ func fillCard(t *testing.T, b *Board, megabytes int) (empty func()) {
 	const filler = "/var/tmp/filler"
 	b.findInit()
 	must(t, b, "sh", "-c", fmt.Sprintf("fallocate -l $(($(df -BM --output=avail / | tail -1 | tr -d M) - %d))M %s", megabytes, filler))
-	return func() { must(t, b, "rm", filler) }
+	return func() { must(t, b, "sh", "-c", "rm "+filler+"; sync --file-system /var/tmp") } // or a power cut would bring it back
 }
