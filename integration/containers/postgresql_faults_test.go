@@ -36,6 +36,7 @@ func TestPostgreSQLFaults(t *testing.T) {
 		{"a failover in a load", (*site).loseThePrimaryInALoad},
 		{"a former primary", (*site).rejoinAfterMuchWAL},
 		{"a stolen lock", (*site).returnWithTheLock},
+		{"a timeline's number twice", (*site).returnOnATwinTimeline},
 		{"a verified first copy", (*site).leaveAndCopyAgain},
 		{"full cards", func(s *site) { s.fillCards(false) }},
 		{"a client that insists", func(s *site) { s.fillCards(true) }},
@@ -191,6 +192,35 @@ func (s *site) returnWithTheLock() {
 	s.repeat("agent etcdctl put /service/main/leader " + member)
 	signal("CONT")
 	awaitShell(s.t, former, logged("pre_promote script"))
+}
+
+// returnOnATwinTimeline lets the primary begin a timeline that no replica hears of. The board that the owner then promotes
+// takes the same number, so Patroni sees no reason to rewind the former primary.
+func (s *site) returnOnATwinTimeline() {
+	const timeline = "SELECT substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)"
+	former, replicas := s.primary(), s.replicas()
+	for _, b := range replicas {
+		must(s.t, b, "systemctl", "stop", "patroni")
+	}
+	must(s.t, former, "systemctl", "restart", "patroni")
+	s.repeat(s.db.command("CREATE TABLE given_up AS SELECT generate_series(1, 20000)"))
+	abandoned := s.repeat(s.db.command(timeline))
+	must(s.t, former, "systemctl", "stop", "patroni")
+	for _, b := range replicas {
+		must(s.t, b, "systemctl", "start", "patroni")
+		s.awaitReport(b, "there is no primary")
+	}
+	s.take("agent etcdctl put /cards/postgresql/promote " + s.name(replicas[0]))
+	if current := s.repeat(s.db.command(timeline)); current != abandoned {
+		s.t.Fatalf("the timelines are %s and %s", abandoned, current)
+	}
+	must(s.t, former, "systemctl", "start", "patroni")
+	s.mustBeWhole("the return of the former primary")
+	newest := s.repeat(s.db.command("SELECT max(n) FROM numbers"))
+	awaitPrinted(s.t, former, `runuser -u postgres -- psql -Atc "SELECT to_regclass('given_up') IS NULL, count(*) FROM numbers WHERE n = `+
+		newest+`"`, `^t\|1\n`)
+	must(s.t, former, "sh", "-c", "ls -d /var/lib/postgresql/*/patroni.diverged")
+	must(s.t, former, "sh", "-c", `tail -n 3 "$(ls /var/lib/postgresql/*/patroni/pg_wal/*.history | tail -n 1)" | grep '^# promotion'`)
 }
 
 // leaveAndCopyAgain lets the primary leave. The next one asks that board's new card for the plain password, as an impostor
