@@ -93,7 +93,7 @@ func sqlWritesWork(f fleet) bool {
 // consequence returns a broken problem that matters more than the fault behind it. PostgreSQL's own verdict says more
 // than the check of its URL.
 func consequence(problems []Finding) (Finding, bool) {
-	for _, ids := range [][]string{{problem.NoPrimary.ID, problem.WritesFail.ID, problem.DatabaseFull.ID},
+	for _, ids := range [][]string{{problem.SplitDatabase.ID, problem.NoPrimary.ID, problem.WritesFail.ID, problem.DatabaseFull.ID},
 		{problem.LostWrites.ID, problem.ApplicationDown.ID, problem.RolloutHalted.ID, problem.SingleCopy.ID}} {
 		if i := slices.IndexFunc(problems, func(x Finding) bool { return isBroken(x) && slices.Contains(ids, x.ID) }); i >= 0 {
 			return problems[i], true

@@ -29,7 +29,7 @@ var derivedWarnings = map[string][]string{
 		"unsure-writes"},
 	"its own reads from the cluster": {"member/unstarted", "quorum"},
 	"the reports that each board with PostgreSQL sends to all": {"postgresql/full", "postgresql/primary",
-		"postgresql/replica", "postgresql/single", "postgresql/space", "postgresql/writes"},
+		"postgresql/replica", "postgresql/single", "postgresql/space", "postgresql/split", "postgresql/writes"},
 }
 
 // checksInStatus says under which name status reports what one of doctor's checks finds.

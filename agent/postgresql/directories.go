@@ -56,7 +56,11 @@ func inspect(path string) (decision.Directory, error) {
 	}
 	d.Unstarted = err == nil && !strings.Contains(string(label), "BACKUP METHOD: pg_rewind")
 	d.Partial = !hasControl || d.Unstarted && !has("backup_manifest")
-	return d, nil
+	if d.Partial {
+		return d, nil
+	}
+	d.History, err = newestHistory(path)
+	return d, err
 }
 
 // readControl adds what pg_control says. It leaves the identifier empty if that file is damaged.
@@ -179,20 +183,4 @@ func (t *trash) empty(data string, log zerolog.Logger) {
 			}
 		}
 	}()
-}
-
-// newestTimeline returns the last timeline on which a database has written or received WAL. Its control file may be
-// minutes behind. A history file does not count, because a replica also fetches those of timelines that it cannot follow.
-func newestTimeline(data string) (newest uint32, err error) {
-	files, err := os.ReadDir(filepath.Join(data, "pg_wal"))
-	for _, file := range files {
-		const segmentName, timelineDigits = 24, 8
-		if len(file.Name()) != segmentName {
-			continue
-		}
-		if timeline, err := strconv.ParseUint(file.Name()[:timelineDigits], 16, 32); err == nil {
-			newest = max(newest, uint32(timeline))
-		}
-	}
-	return newest, err
 }

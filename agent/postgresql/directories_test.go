@@ -106,14 +106,3 @@ Min recovery ending loc's timeline:   3
 		t.Errorf("%+v", d)
 	}
 }
-
-func TestNewestTimeline(t *testing.T) {
-	data := t.TempDir()
-	if _, err := newestTimeline(data); err == nil {
-		t.Error("a directory without WAL has a timeline")
-	}
-	fill(t, data, "pg_wal/000000090000000000000012=", "pg_wal/0000000A0000000000000011=", "pg_wal/0000000B.history=")
-	if timeline, err := newestTimeline(data); timeline != 10 || err != nil {
-		t.Errorf("the timeline is %d: %v", timeline, err)
-	}
-}

@@ -34,9 +34,6 @@ const choiceLifetime = 2 * time.Minute
 
 // MayPromote is Patroni's pre_promote hook. It asks etcd itself, so that a failover does not depend on the service.
 func MayPromote(ctx context.Context) error {
-	if info, err := os.Stat(chosenPath); err == nil && time.Since(info.ModTime()).Abs() < choiceLifetime {
-		return nil
-	}
 	c, err := readConfig()
 	if err != nil {
 		return err
@@ -44,6 +41,17 @@ func MayPromote(ctx context.Context) error {
 	timeline, err := newestTimeline(c.PostgreSQL.Data)
 	if err != nil {
 		return err
+	}
+	if err := checkPromotion(ctx, c, timeline); err != nil {
+		return err
+	}
+	_ = markPromotion(c.PostgreSQL.Data, timeline) // a full disk must not keep the fleet without a primary
+	return nil
+}
+
+func checkPromotion(ctx context.Context, c *config, timeline uint32) error {
+	if info, err := os.Stat(chosenPath); err == nil && time.Since(info.ModTime()).Abs() < choiceLifetime {
+		return nil
 	}
 	var etcd store
 	defer etcd.close()

@@ -165,6 +165,8 @@ func askSource(ctx context.Context, c decision.Config, host, port string) (*deci
 	text, err := ask("user=postgres", c.Passwords.Superuser, `SELECT json_build_object(
 		'identifier', (pg_control_system()).system_identifier::text,
 		'size', (SELECT sum(pg_database_size(oid)) FROM pg_database),
+		'history', CASE WHEN NOT pg_is_in_recovery() THEN
+			pg_read_file('pg_wal/' || left(pg_walfile_name(pg_current_wal_lsn()), 8) || '.history', 0, 1 << 20, true) END,
 		'refusing', current_setting('muster.refusing', true) = 'on',
 		'writable', current_setting('transaction_read_only') = 'off')`)
 	if err != nil {

@@ -13,9 +13,10 @@ var (
 		Brief:   "PostgreSQL has no primary",
 		Meaning: "PostgreSQL has had no primary for longer than a failover takes" + seePostgreSQL,
 		Remedy:  "[power] switch on the boards that are offline, or choose a primary as the warning says"})
-	SwitchOnDatabase = cause("postgresql/offline", "[power] switch on the boards that are offline")
-	ForgetDatabase   = cause("postgresql/forget",
-		"[last-resort] if they will never return, run `agent forget BOARD` for each. Commits that only they have are lost")
+	SwitchOnDatabase       = cause("postgresql/offline", "[power] switch on the boards that are offline")
+	CompareOfflineDatabase = cause("postgresql/forget",
+		"[power] switch on the boards that are offline, unless a recovery has told you to keep them off\n"+
+			"[last-resort or] if they will never return, run `agent forget BOARD` for each. Commits that only they have are lost")
 	ChoosePrimary = cause("postgresql/choose", "[last-resort risky] if no other board with the database will return, "+
 		"promote the one with the newest data: `agent etcdctl put /cards/postgresql/promote {BOARD}`. Commits that it lacks are lost")
 	StartOverDatabase = cause("postgresql/lost", "[last-resort] if every copy of the database is lost, let the "+
@@ -26,6 +27,12 @@ var (
 	AwaitDatabase = cause("postgresql/working", "wait for the board to finish. "+
 		"`agent etcdctl get --prefix /cards/postgresql/replicas/` shows what each replica is doing")
 
+	SplitDatabase = warning(Kind{ID: "postgresql/split", Grade: Broken, Scope: OfCluster,
+		Brief:   "a primary of PostgreSQL uses another etcd cluster",
+		Meaning: "the fleet has two etcd clusters, and the other one has a primary of PostgreSQL" + seePostgreSQL,
+		Remedy: "stop your clients, and save a dump of each primary\n" +
+			"run `agent doctor`, and follow its fix for the two clusters. If both have a primary, the commits of the one " +
+			"whose cluster you give up are lost"})
 	WritesFail = warning(Kind{ID: "postgresql/writes", Grade: Broken, Scope: OfCluster,
 		Brief:   "PostgreSQL does not take writes",
 		Meaning: "a test write on PostgreSQL's primary has kept failing for longer than a failover takes" + seePostgreSQL,

@@ -70,6 +70,8 @@ func (p *pass) followSource() bool {
 	if changed {
 		p.memory.stalled = since{}
 		p.memory.replacing = false
+		p.memory.forked = false
+		p.memory.streaming = since{} // so that the new primary is asked for its history
 	}
 	return changed
 }
@@ -79,7 +81,7 @@ func (p *pass) settleOld() {
 	switch {
 	case p.Old.Identifier != p.Server.Identifier:
 		p.plan.Move = KeepOld
-	case p.Old.Position.Timeline != p.Server.Position.Timeline:
+	case p.Old.Position.Timeline != p.Server.Position.Timeline, p.Old.History.forksFrom(p.Data.History):
 		p.plan.Move = KeepDiverged
 	default:
 		p.plan.Move = DiscardOld
@@ -132,10 +134,12 @@ func (p *pass) awaitPrimary(d Directory) {
 		d.Time = cmp.Or(p.Server.Time, d.Time)
 	}
 	p.plan.Report.Position = d.Position
-	switch {
+	switch rivals := p.otherPrimaries(); {
 	case !p.isOwnersChoice():
 		p.plan.note = "there is no primary. This board has the database " + extent(d) +
 			`. If the primary will not return, see "If the primary is lost" in ` + manual
+	case len(rivals) > 0:
+		p.plan.note = "cannot become the primary, because " + rivals[0].Name + " is still a primary"
 	case d.Path == p.Old.Path:
 		p.moveWhenQuiet(BringBack, Kill)
 		p.plan.note = "is starting its database to become the primary. If it does not start, choose another board"
@@ -147,6 +151,13 @@ func (p *pass) awaitPrimary(d Directory) {
 		p.promote("asking Patroni to promote this board, because the operator has chosen it")
 		p.plan.note = "is becoming the primary"
 	}
+}
+
+func (f Facts) otherPrimaries() []Board {
+	if f.Fleet == nil {
+		return nil
+	}
+	return f.Fleet.primariesBeside(f.Fleet.Self)
 }
 
 // extent says how far a database has got. The WAL position is decimal, so that the owner can compare it.

@@ -8,7 +8,7 @@ import (
 func TestDatabase(t *testing.T) {
 	const long = 3 * time.Minute
 	type keys map[string]string // "" stands for a key that does not exist
-	chosen := all(noLeader, key(promoteKey, "me"))
+	chosen := all(noLeader, offline("b"), key(promoteKey, "me"))
 	stalledCopy := all(notStreams, withOld("1"), noServer, func(f *Facts) { f.Data.Unstarted = true })
 	for name, c := range map[string]struct {
 		facts   change
@@ -70,6 +70,8 @@ func TestDatabase(t *testing.T) {
 		"the turn is given back": {facts: key(copyingKey, "me"), patroni: Allow, keys: keys{copyingKey: ""}},
 		"it runs after a failover": {facts: all(withOld("1"), func(f *Facts) { f.Server.Position.Timeline = 2 }), patroni: Allow,
 			move: KeepDiverged, note: "keeps its old"},
+		"it runs on a timeline of the same number": {facts: all(withOld("1"), func(f *Facts) { f.Old.History, f.Data.History = "1\t0/1\n", "1\t0/2\n" }),
+			patroni: Allow, move: KeepDiverged, note: "keeps its old"},
 		"another database runs":      {facts: withOld("2"), patroni: Allow, move: KeepOld, note: "not the fleet's current one in " + old},
 		"the old one is unreadable":  {facts: withOld(""), patroni: Allow, move: KeepOld, note: "keeps its old"},
 		"the fleet has started over": {facts: all(atGate, func(f *Facts) { f.Data.Identifier = "2" }), lasted: time.Second, move: SetAside, note: "current one in " + data},
@@ -82,10 +84,12 @@ func TestDatabase(t *testing.T) {
 		"the position of a stopped database": {facts: all(atGate, noLeader, noData, withOld("1")), note: "position 160, from about Monday"},
 		"the owner chooses this board": {facts: all(notStreams, chosen), patroni: Allow, note: "is becoming the primary",
 			keys: keys{failoverKey: `{"member":"me"}`, promoteKey: ""}},
-		"by its new name": {facts: all(notStreams, noLeader, key(promoteKey, "shop"), board("a", func(b *Board) { b.Name = "shop" })),
+		"by its new name": {facts: all(notStreams, chosen, key(promoteKey, "shop"), board("a", func(b *Board) { b.Name = "shop" })),
 			patroni: Allow, note: "is becoming the primary", keys: keys{failoverKey: `{"member":"me"}`}},
 		"by a name that another board has taken": {facts: all(notStreams, chosen, board("a", func(b *Board) { b.Name = "shop" }),
 			board("c", func(b *Board) { b.Name = "me" })), patroni: Allow, note: "there is no primary", keys: keys{failoverKey: ""}},
+		"but a primary runs in another etcd cluster": {facts: all(notStreams, noLeader, key(promoteKey, "me")), patroni: Allow,
+			note: "because boss is still a primary", keys: keys{failoverKey: ""}},
 		"the owner chooses another board": {facts: all(notStreams, noLeader, key(promoteKey, "you")), patroni: Allow,
 			note: "there is no primary", keys: keys{failoverKey: "", promoteKey: "you"}},
 		"the owner chooses the old database": {facts: all(atGate, chosen, noData, withOld("1")), move: BringBack,

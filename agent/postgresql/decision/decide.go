@@ -87,6 +87,7 @@ type Memory struct {
 	streaming   since
 	tool        since
 	askedSource bool
+	forked      bool // the database has gone through a promotion that the primary has not
 	replacing   bool // Patroni is being stopped, so that the database can be copied again
 	positions   since
 	departed    bool      // PostgreSQL is being stopped for a departure

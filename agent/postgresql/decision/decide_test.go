@@ -155,7 +155,8 @@ func TestDeparture(t *testing.T) {
 		"it boots after it has left":  {all(left, atGate, noEtcd, func(f *Facts) { f.Fleet = nil }), Departed, Stop, false},
 		"the reboot has not happened": {atGate, Staying, Allow, false},
 	} {
-		if plan := after(factsWith(c.facts), 0); plan.Departure != c.want || plan.Patroni != c.patroni || plan.Checkpoint != c.checkpoint {
+		plan, _ := Decide(Memory{askedSource: true}, factsWith(c.facts))
+		if plan.Departure != c.want || plan.Patroni != c.patroni || plan.Checkpoint != c.checkpoint {
 			t.Errorf("%s: %q, Patroni: %d, checkpoint: %t", name, plan.Departure, plan.Patroni, plan.Checkpoint)
 		}
 	}

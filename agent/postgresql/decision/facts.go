@@ -52,6 +52,7 @@ type Directory struct {
 	// Identifier is the database's system identifier, or "" if it cannot be read.
 	Identifier string
 	Position   Position
+	History    History
 	Time       string // of its last checkpoint
 	// Partial is true if it lacks pg_control, or if pg_basebackup has not finished it.
 	Partial bool
@@ -100,10 +101,11 @@ type Replica struct {
 
 // Source is what the primary has told this board, after proving that it knows the passwords.
 type Source struct {
-	Identifier string `json:"identifier"`
-	Size       int64  `json:"size"` // of all databases, in bytes
-	Writable   bool   `json:"writable"`
-	Refusing   bool   `json:"refusing"` // it is not writable only because a disk is nearly full
+	Identifier string  `json:"identifier"`
+	Size       int64   `json:"size"` // of all databases, in bytes
+	History    History `json:"history"`
+	Writable   bool    `json:"writable"`
+	Refusing   bool    `json:"refusing"` // it is not writable only because a disk is nearly full
 }
 
 func (f Facts) isPrimary() bool {

@@ -38,6 +38,7 @@ func (f Facts) isUnfinished() bool {
 // tendBlank is for a board whose data directory is missing, is being filled, or was left unfinished.
 func (p *pass) tendBlank() {
 	p.memory.replacing = false
+	p.memory.forked = false
 	p.plan.Report.Empty = true
 	if p.Patroni.Patroni && (p.memory.founding || p.hasOtherLeader()) {
 		p.beginDatabase()

@@ -59,6 +59,12 @@ func (f Fleet) others() []Board {
 	return slices.DeleteFunc(slices.Clone(f.Boards), func(b Board) bool { return b.ID == f.Self })
 }
 
+// primariesBeside returns the other boards that say that they hold the primary's lock. After a recovery, the former voters
+// may have started the old etcd cluster again, which has a lock of its own.
+func (f Fleet) primariesBeside(id string) []Board {
+	return slices.DeleteFunc(slices.Clone(f.Boards), func(b Board) bool { return b.ID == id || b.current().State != Primary })
+}
+
 func (f Fleet) find(matches func(Board) bool) (Board, bool) {
 	if i := slices.IndexFunc(f.Boards, matches); i >= 0 {
 		return f.Boards[i], true

@@ -22,6 +22,16 @@ const newCard = "set this board up on another SD card, and keep this card until 
 
 // tendReplica is for a board that has a database while another board is the primary.
 func (p *pass) tendReplica() {
+	if p.Source != nil {
+		p.memory.forked = p.Data.Identifier == p.Source.Identifier && p.Data.History.forksFrom(p.Source.History)
+	}
+	if p.memory.forked && !p.Keys.paused() {
+		p.replaceFork()
+		return
+	}
+	if p.Patroni.Waiting && !p.Patroni.PostgreSQL && !p.memory.askedSource {
+		p.plan.Patroni = Hold // for one pass, in which a fork would show
+	}
 	if p.memory.streaming.lastedIf(p.streams(), p.Now) >= briefly {
 		p.memory.stalled = since{}
 		p.memory.furthest = progress{}
@@ -36,6 +46,16 @@ func (p *pass) tendReplica() {
 		p.plan.note = "has copied the database, but the new copy has not started. If this lasts, " + newCard
 	}
 	if p.memory.replacing || p.isStalled() {
+		p.copyAgain()
+	}
+}
+
+// replaceFork stops the replica even if its copy has to wait, so that it does not confirm commits meanwhile.
+func (p *pass) replaceFork() {
+	p.plan.AskSource = true
+	p.plan.Patroni = Stop
+	p.plan.note = "cannot follow the primary, because both have been promoted from the same database"
+	if p.memory.replacing || p.couldFollow() {
 		p.copyAgain()
 	}
 }

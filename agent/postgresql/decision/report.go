@@ -75,7 +75,7 @@ func (p *pass) reportIdle() {
 	if p.plan.note != "" && (p.Keys == nil || p.Keys.Leader() != "") {
 		r.Trouble = "it " + p.plan.note
 	}
-	r.Trouble = cmp.Or(r.Trouble, p.plan.Progress.Step)
+	r.Trouble = cmp.Or(r.Trouble, p.plan.Progress.Step, "stopping Patroni")
 	if p.LastError == "" {
 		return
 	}

@@ -15,6 +15,8 @@ import (
 const (
 	// failoverTime covers Patroni's lease of 20 s, an election in etcd that starts it again, and the promotion.
 	failoverTime = time.Minute
+	// rivalLimit covers the time until gossip misses a lost primary, and until the keys show its successor.
+	rivalLimit = 30 * time.Second
 	// aloneLimit covers the reboot of the only replica.
 	aloneLimit = 3 * time.Minute
 	// setupLimit replaces it while the other boards are installing packages or making their first copy.
@@ -87,8 +89,8 @@ type Verdict struct {
 
 // Timers remember for how long each question has had the answer no.
 type Timers struct {
-	noDatabase, noWrites, alone since
-	replicas                    map[string]since // by board ID
+	noDatabase, noWrites, rivals, alone since
+	replicas                            map[string]since // by board ID
 }
 
 // judgement is one verdict under way.
@@ -201,9 +203,15 @@ func (j *judgement) add(p problem.Problem) { j.Problems = append(j.Problems, p) 
 func (j *judgement) judgeWrites() {
 	s := j.Summary
 	lasted := j.timers.noWrites.lastedIf(s.FailsWrites(), j.now)
+	rivals := j.primariesBeside(j.primary.ID)
+	split := j.timers.rivals.lastedIf(len(rivals) > 0, j.now)
 	switch r := j.primary.current(); {
 	case !s.Exists:
 		j.busy("PostgreSQL is being set up")
+	case split >= rivalLimit:
+		j.add(j.splitDatabase(rivals))
+	case len(rivals) > 0:
+		j.busy("PostgreSQL is changing its primary")
 	case !s.FailsWrites():
 	case r.Refusing:
 		j.add(j.refusal())
@@ -217,6 +225,14 @@ func (j *judgement) judgeWrites() {
 		j.add(problem.WritesFail.Found(fmt.Sprintf("PostgreSQL's primary on %s does not take writes: %s", j.primary.Name,
 			cmp.Or(r.Trouble, "commits are waiting for a replica"))).On(j.primary.ID))
 	}
+}
+
+func (j *judgement) splitDatabase(rivals []Board) problem.Problem {
+	fault := "PostgreSQL has a primary on " + plain.List(namesOf(rivals), named) + " that uses another etcd cluster"
+	if j.Summary.Primary != nil {
+		fault += ", besides the one on " + j.primary.Name + ". Each lacks the other's commits"
+	}
+	return problem.SplitDatabase.Found(fault)
 }
 
 func (j *judgement) refusal() problem.Problem {
@@ -256,7 +272,7 @@ func (j *judgement) noPrimary() problem.Problem {
 		fault += ". Offline: " + plain.List(namesOf(offline), named)
 		remedy = problem.SwitchOnDatabase.Remedy()
 		if !j.keys.Sealed() {
-			remedy = remedy.Or(problem.ForgetDatabase.Remedy())
+			remedy = problem.CompareOfflineDatabase.Remedy()
 		}
 	}
 	stopped := j.where(func(b Board) bool { return b.current().Needs == NeedsPatroni || b.current().State == Silent })
