@@ -54,6 +54,9 @@ func (p *pass) tendBlank() {
 	case p.Patroni.Patroni || p.Patroni.Tool:
 		// Without a primary, it would create a database as soon as the key for the identifier is missing.
 		p.plan.Patroni = Kill
+	case p.memory.founding && p.Keys.has(IdentifierKey): // this board's own earlier attempt has left it
+		p.write(Transaction{Unchanged: []string{FounderKey, IdentifierKey}, Delete: []string{IdentifierKey}})
+		p.step("starting Patroni")
 	case p.memory.founding:
 		p.beginDatabase()
 	case p.hasOtherLeader():

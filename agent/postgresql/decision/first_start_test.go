@@ -58,6 +58,18 @@ func TestFirstStart(t *testing.T) {
 	}
 }
 
+// A lease outlasts a power cut of all members, because etcd starts its time again.
+func TestAFounderThatReturnsWithItsLeaseFreesTheIdentifier(t *testing.T) {
+	f := factsWith(inSetup, atGate, noData, noKeys, alone, key(FounderKey, "me"))
+	f.Keys.Entries[IdentifierKey] = Entry{Version: 1}
+	if plan := after(f, 0); plan.Patroni != Hold || f.Keys.has(IdentifierKey) {
+		t.Errorf("Patroni gets %d, and the empty key exists: %t", plan.Patroni, f.Keys.has(IdentifierKey))
+	}
+	if plan := after(f, 0); plan.Patroni != Allow {
+		t.Errorf("Patroni then gets %d", plan.Patroni)
+	}
+}
+
 func TestAFounderWithoutEtcdEndsBeforeItsLease(t *testing.T) {
 	f := factsWith(inSetup, noServer, noData, noKeys, key(FounderKey, "me"))
 	_, memory := Decide(Memory{}, f)
