@@ -38,11 +38,13 @@ func (g *Group) rebootFromLaptop(ctx context.Context, o allOptions) error {
 		return err
 	}
 	before := r.Before
-	question := "This board will reboot as soon as the cluster can spare it."
+	question := "This board will reboot as soon as the cluster can spare it." + output.HandOverText(before.Status)
 	if reboot.StopsCluster(before.Status) {
 		question = "This board will reboot. The cluster will be unavailable until it is back, because it is the only voter."
+		if before.Status.PostgreSQL != nil {
+			question += " PostgreSQL will take no writes meanwhile."
+		}
 	}
-	question += output.HandOverText(before.Status)
 	if err := r.Perform(ctx, o.start.yes, question, limit, func(now control.ActionState) bool {
 		return now.Target.Boot != before.Target.Boot && (output.Placed(now.Status) || !output.Placed(before.Status))
 	}); err != nil {
