@@ -28,7 +28,7 @@ var derivedWarnings = map[string][]string{
 		"forgotten-writes", "lost-writes", "order/unfinished", "rollout/confirm", "rollout/failed", "rollout/halted",
 		"unsure-writes"},
 	"its own reads from the cluster": {"member/unstarted", "quorum"},
-	"the reports that each board with PostgreSQL sends to all": {"postgresql/full", "postgresql/primary",
+	"the reports that each board with PostgreSQL sends to all": {"postgresql/full", "postgresql/password", "postgresql/primary",
 		"postgresql/replica", "postgresql/single", "postgresql/space", "postgresql/split", "postgresql/writes"},
 }
 

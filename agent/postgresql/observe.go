@@ -91,9 +91,8 @@ func (s *service) observeServer(ctx context.Context, f *observation) error {
 	}
 	f.server = facts
 	f.Server = &facts.Server
-	if f.Config.Passwords.ExpulsionList() != f.LockedOut {
-		f.Server.ReplicatorCurrent = verifies(facts.Verifier, f.Config.Passwords.Replicator)
-	}
+	f.Server.OtherPassword = !s.superuser.verifies(facts.Superuser, f.Config.Passwords.Superuser)
+	f.Server.ReplicatorCurrent = s.replicator.verifies(facts.Replicator, f.Config.Passwords.Replicator)
 	if facts.Refusing {
 		s.probe = probe{}
 	} else if !facts.Replica {

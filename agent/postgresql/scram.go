@@ -45,3 +45,16 @@ func verifies(stored, password string) bool {
 	salt, err := base64.StdEncoding.DecodeString(encoded)
 	return err == nil && verifier(password, salt, rounds) == stored
 }
+
+// passwordCheck remembers its last answer, because hashing a password is slow on purpose.
+type passwordCheck struct {
+	stored, password string
+	matches          bool
+}
+
+func (c *passwordCheck) verifies(stored, password string) bool {
+	if stored != c.stored || password != c.password {
+		*c = passwordCheck{stored, password, verifies(stored, password)}
+	}
+	return c.matches
+}

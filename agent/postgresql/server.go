@@ -99,13 +99,16 @@ const factsQuery = `SELECT json_build_object(
 	'invalid_slots', EXISTS (SELECT ` + invalidSlots + `),
 	'refusing', current_setting('muster.refusing', true) = 'on',
 	'repair_role', EXISTS (SELECT FROM pg_roles WHERE rolname = '` + repairRole + `'),
-	'verifier', (SELECT rolpassword FROM pg_authid WHERE rolname = 'replicator'))`
+	'superuser', (SELECT rolpassword FROM pg_authid WHERE rolname = 'postgres'),
+	'replicator', (SELECT rolpassword FROM pg_authid WHERE rolname = 'replicator'))`
 
 type serverFacts struct {
 	decision.Server
 	Directory  string `json:"directory"`
-	Verifier   string `json:"verifier"`
 	RepairRole bool   `json:"repair_role"`
+	// These are the verifiers of the two roles' passwords.
+	Superuser  string `json:"superuser"`
+	Replicator string `json:"replicator"`
 }
 
 // facts fails while PostgreSQL accepts no connections, and for a server that the owner runs on another directory.

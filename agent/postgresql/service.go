@@ -32,6 +32,8 @@ type service struct {
 	probe  probe
 	trash  trash
 
+	superuser, replicator passwordCheck
+
 	memory   decision.Memory
 	last     decision.Plan
 	logError struct {

@@ -32,6 +32,7 @@ func TestPostgreSQLFaults(t *testing.T) {
 	}{
 		{"planned reboots", func(s *site) { s.rebootWithShortPauses(testtier.Timed(t)) }},
 		{"the API's password", (*site).guardTheAPI},
+		{"the superuser's password", (*site).changeThePassword},
 		{"renamed boards", (*site).renameAndCutPower},
 		{"a failover in a load", (*site).loseThePrimaryInALoad},
 		{"a former primary", (*site).rejoinAfterMuchWAL},
@@ -134,6 +135,14 @@ func (s *site) capture(b *Board) (stop func() []byte) {
 		}
 	}()
 	return func() []byte { socket.Close(); return <-captured }
+}
+
+// changeThePassword changes it only in the database, and then follows the hint.
+func (s *site) changeThePassword() {
+	s.types(s.db.command("ALTER ROLE postgres PASSWORD 'mine'"))
+	s.awaitStatus("postgres does not have the password")
+	s.types("p=$(agent etcdctl get --print-value-only /cards/postgresql/superuser)", fetchService+" >service",
+		`printf '%s\n' "$p" "$p" | PGSERVICEFILE=service setsid psql 'service=main password=mine' -c '\password postgres'`)
 }
 
 func (s *site) renameAndCutPower() {

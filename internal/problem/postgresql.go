@@ -58,6 +58,8 @@ var (
 	CorrectDatabaseSetup = cause("postgresql/setup", "[repair] correct what the error names. The service retries automatically")
 	RoomForCopy          = cause("postgresql/no-room", "[space] make the database smaller, or free other space on that board\n"+
 		"[or] or set that board up again on a larger SD card, with `agent card`")
+	RoomOnPrimary = cause("postgresql/after-full", "[space] make room as the other warning says. The board follows the "+
+		"primary once that takes writes again")
 	NewCardForReplica = cause("postgresql/new-card",
 		"set that board up again on another SD card, with `agent card` and the same image as the primary")
 	DatabaseSpace = warning(Kind{ID: "postgresql/space", Grade: Weak, Scope: OfCluster,
@@ -65,6 +67,12 @@ var (
 		Meaning: "a board with PostgreSQL is [running out of disk space](../recipes/cards.md#full-disks)",
 		Remedy: "[space] make the database smaller\n" +
 			"[if or] if the status lists a synchronous replica, you can move the boards to larger SD cards, one at a time"})
+	DatabasePassword = warning(Kind{ID: "postgresql/password", Grade: Weak, Scope: OfCluster,
+		Brief:   "PostgreSQL's superuser does not have the password that the boards use",
+		Meaning: "the password of the role postgres was changed in the database, but [not on the boards](../recipes/cards.md#updates-and-your-own-edits)",
+		Remedy: "in psql, use \\password postgres to set it back to the one that " +
+			"`agent etcdctl get /cards/postgresql/superuser` prints\n" +
+			"[if or console] to keep your password, put it into /etc/patroni/config.yml on the primary"})
 
 	LeaveWithOnlyCopy = cause("postgresql/only-copy", "[power] switch on the other boards with PostgreSQL, and wait "+
 		"until `agent status` lists a synchronous replica")

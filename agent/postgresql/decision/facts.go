@@ -91,6 +91,8 @@ type Server struct {
 	Refusing bool `json:"refusing"`
 	// ReplicatorCurrent is true if the role replicator has the password in Config.
 	ReplicatorCurrent bool `json:"-"`
+	// OtherPassword is true if the role postgres does not have the password in Config.
+	OtherPassword bool `json:"-"`
 }
 
 // Replica is one that streams from this board.

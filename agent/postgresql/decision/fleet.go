@@ -123,6 +123,8 @@ type Report struct {
 	Refusing    bool     `json:"refusing,omitempty"` // it refuses ordinary writes, because a disk is nearly full
 	Streaming   []string `json:"streaming,omitempty"`
 	Synchronous []string `json:"synchronous,omitempty"`
+	// OtherPassword is true if the role postgres does not have the password in the service file.
+	OtherPassword bool `json:"other_password,omitempty"`
 	// Asynchronous is true if the owner has turned synchronous commits off.
 	Asynchronous bool `json:"asynchronous,omitempty"`
 }

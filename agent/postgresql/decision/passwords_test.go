@@ -15,6 +15,16 @@ func expulsions(seen, stored, own string) change {
 
 var otherPasswords = all(key(superuserKey, "stored"), key(replicatorKey, "stored"))
 
+func TestAPrimaryReportsAnotherPasswordOfItsSuperuser(t *testing.T) {
+	changed := all(asPrimary, func(f *Facts) { f.Server.OtherPassword = true })
+	if !after(factsWith(changed), 0).Report.OtherPassword {
+		t.Error("the owner's change is not reported")
+	}
+	if after(factsWith(changed, func(f *Facts) { f.Config.Passwords.Expulsions = []string{"x"} }), 0).Report.OtherPassword {
+		t.Error("the service's own change after an expulsion is reported")
+	}
+}
+
 func TestWhatThePrimaryStores(t *testing.T) {
 	for name, c := range map[string]struct {
 		facts            change

@@ -42,6 +42,7 @@ func (p *pass) reportPrimary() {
 	r.Streaming, r.Synchronous = p.replicas()
 	r.Asynchronous = !p.Keys.synchronous()
 	r.Refusing = p.Server.Refusing
+	r.OtherPassword = p.Server.OtherPassword && p.Config.Passwords.ExpulsionList() == p.LockedOut
 	switch {
 	case r.Refusing:
 		r.Trouble = "a disk is nearly full"

@@ -126,6 +126,10 @@ func Judge(t Timers, f Fleet, k *Keys, now time.Time) (Verdict, Timers) {
 	j.judgeSecondCopy()
 	j.judgeReplicas()
 	j.judgeSpace()
+	if j.primary.current().OtherPassword {
+		j.add(problem.DatabasePassword.Found("the role postgres does not have the password in the service file, so " +
+			"clients of that file cannot log in, and replicas cannot be repaired"))
+	}
 	return j.Verdict, j.timers
 }
 
@@ -370,6 +374,8 @@ func (j *judgement) judgeReplicas() {
 		p = p.Because(problem.StartPatroni.Remedy())
 	case r.State == Copying || r.State == Installing:
 		p = p.Because(problem.AwaitDatabase.Remedy())
+	case j.primary.current().Refusing: // pg_rewind cannot log in to it
+		p = p.Because(problem.RoomOnPrimary.Remedy())
 	}
 	switch {
 	case len(faults) > 1:

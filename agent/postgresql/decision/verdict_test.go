@@ -84,6 +84,11 @@ func TestVerdict(t *testing.T) {
 			primaryWith(func(r *Report) { r.Writable, r.Refusing, r.Space = false, true, Full })),
 			summary: "primary on boss (not taking writes), no synchronous replica", busy: "synchronous replica",
 			problems: "full broken", says: "on boss; drop or truncate"},
+		"a former primary cannot rejoin meanwhile": {facts: all(only("you"), reports("a", Report{State: Idle, Trouble: "rejected"}),
+			primaryWith(func(r *Report) { r.Writable, r.Refusing, r.Space = false, true, Critical })), lasted: time.Minute,
+			summary: "primary on boss (not taking writes), synchronous on you", problems: "full broken, replica weak", says: "(rejected); make room"},
+		"the owner has changed the superuser's password": {facts: primaryWith(func(r *Report) { r.OtherPassword = true }), summary: whole,
+			problems: "password weak", says: "/cards/postgresql/superuser"},
 
 		"the replicas reboot": {facts: all(only(), offline("a"), offline("c")), lasted: 2 * time.Minute,
 			summary: "primary on boss, no synchronous replica", busy: "synchronous replica"},
