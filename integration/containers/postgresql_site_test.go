@@ -265,6 +265,9 @@ func (s *site) mustBeWhole(after string) {
 	if err := s.check(); err != nil {
 		s.t.Fatalf("after %s: %v", after, err)
 	}
+	for _, b := range s.in {
+		b.findInit() // it may have rebooted
+	}
 }
 
 var dropHint = regexp.MustCompile(`psql .*DROP TABLE NAME'`)
