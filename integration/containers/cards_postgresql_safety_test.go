@@ -161,7 +161,12 @@ func (n *notes) cutOffWithAClient() {
 	replica, primary := n.awaitSynchronous(), n.primary()
 	n.startWriter()
 	o.fleet.lab.Split(primary.Index, o.laptop.Index)
-	n.awaitRole(replica, "f")
+	// Patroni 4 may promote any of the replicas.
+	outside.Eventually(o.t, "another board is the primary", takeOver, func(ctx context.Context) error {
+		_, err := try(ctx, replica, "bash", "-c", `agent etcdctl get --prefix /service/main/members/ | grep -vF //`+
+			primary.Address()+`: | grep '"role":"primary"'`)
+		return err
+	})
 	o.fleet.lab.Heal()
 	n.stopWriter()
 	n.add("after the primary was cut off", 3)
