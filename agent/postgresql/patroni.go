@@ -83,8 +83,10 @@ func askPositions(ctx context.Context, boards []decision.Board, database string)
 // statements, which may quote rows.
 var logLine = regexp.MustCompile(`(?:,\d{3} (?:ERROR|CRITICAL): |(?:FATAL|PANIC): +|(?:pg_\w+|initdb): error: )(.*)`)
 
-// noise is logged whenever Patroni asks a server that is starting or stopping.
-var noise = regexp.MustCompile(`the database system is |due to administrator command|get_postgresql_status`)
+// noise is logged whenever Patroni asks a server that is starting or stopping, or follows the error that names
+// the cause of a failed copy.
+var noise = regexp.MustCompile(`the database system is |due to administrator command|get_postgresql_status|` +
+	`Error when fetching backup|failed to bootstrap from`)
 
 // readLastError returns the last error that Patroni's unit has logged in the last minutes, or "".
 func readLastError(ctx context.Context, c *config) string {

@@ -36,6 +36,8 @@ func TestLastError(t *testing.T) {
 		"2027-01-08 10:00:01.600 UTC [8] FATAL:  the database system is starting up":      "could not connect to the primary server",
 		"2027-01-08 10:00:01.600 UTC [8] ERROR:  invalid input syntax: \"a private row\"": "could not connect to the primary server",
 		"2027-01-08 10:00:01,600 ERROR: Failed to rewind from healthy primary: pi":        "Failed to rewind from healthy primary: pi",
+		"2027-01-08 10:00:01,600 ERROR: Error when fetching backup: exited with code=1":   "could not connect to the primary server",
+		"2027-01-08 10:00:01,600 ERROR: failed to bootstrap from leader 'pi'":             "could not connect to the primary server",
 		"pg_basebackup: error: could not write\x1b[2J":                                    `could not write\x1b[2J`,
 		"2027-01-08 10:00:01,600 ERROR: Invalid auth token: abc.12":                       "Invalid auth token",
 		"2027-01-08 10:00:01,600 ERROR: bad password=hunter2":                             "bad password=…",

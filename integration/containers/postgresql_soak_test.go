@@ -138,7 +138,7 @@ func TestPostgreSQLSoakCanFail(t *testing.T) {
 	if !slices.Contains(status.Board.WarningIDs, "postgresql/replica") {
 		t.Errorf("the status does not name the replica: %v", status)
 	}
-	mustContain(t, s.types("agent status || true"), s.name(replica)+" does not stream", "password authentication failed")
+	s.awaitStatus(s.name(replica) + " does not stream.*no pg_hba.conf entry")
 
 	s.exports += `agent() { if [ "$1" = status ]; then cat well.json; else command agent "$@"; fi; }` + "\n"
 	s.wellLimit = 10 * time.Second

@@ -58,6 +58,8 @@ var (
 	CorrectDatabaseSetup = cause("postgresql/setup", "[repair] correct what the error names. The service retries automatically")
 	RoomForCopy          = cause("postgresql/no-room", "[space] make the database smaller, or free other space on that board\n"+
 		"[or] or set that board up again on a larger SD card, with `agent card`")
+	CopyCannotConnect = cause("postgresql/copy-connection",
+		"[if network] if its last error is about a connection, check that it can reach the primary on TCP port 5432")
 	RoomOnPrimary = cause("postgresql/after-full", "[space] make room as the other warning says. The board follows the "+
 		"primary once that takes writes again")
 	NewCardForReplica = cause("postgresql/new-card",

@@ -372,7 +372,9 @@ func (j *judgement) judgeReplicas() {
 		p = p.Because(problem.CorrectDatabaseSetup.Remedy())
 	case r.Needs == NeedsPatroni || r.State == Silent:
 		p = p.Because(problem.StartPatroni.Remedy())
-	case r.State == Copying || r.State == Installing:
+	case r.State == Copying:
+		p = p.Because(problem.AwaitDatabase.Remedy().Then(problem.CopyCannotConnect.Remedy()))
+	case r.State == Installing:
 		p = p.Because(problem.AwaitDatabase.Remedy())
 	case j.primary.current().Refusing: // pg_rewind cannot log in to it
 		p = p.Because(problem.RoomOnPrimary.Remedy())

@@ -108,6 +108,8 @@ func TestVerdict(t *testing.T) {
 		"a replica starts":     {facts: only("you"), lasted: 59 * time.Second, summary: "primary on boss, synchronous on you", busy: "starting on me"},
 		"a replica does not stream": {facts: all(only("you"), reports("a", Report{State: Idle, Trouble: "no route"})), lasted: time.Minute,
 			summary: "primary on boss, synchronous on you", problems: "replica weak", says: "on me does not stream from the primary (no route)"},
+		"its copy keeps failing": {facts: all(only("you"), reports("a", Report{State: Copying, Trouble: "no route"})), lasted: time.Minute,
+			summary: "primary on boss, synchronous on you", problems: "replica weak", says: "TCP port 5432"},
 		"its service is dead": {facts: reports("a", Report{State: Silent}), lasted: time.Minute, summary: whole, problems: "replica weak",
 			says: "agent reboot"},
 	} {
