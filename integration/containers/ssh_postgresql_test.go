@@ -39,7 +39,7 @@ func TestInstallPostgreSQLOverSSH(t *testing.T) {
 	outside.Eventually(t, "the replica is synchronous, and uses TLS", takeOver, func(ctx context.Context) error {
 		psql, _, _ := strings.Cut(firstWrite, " -c ")
 		_, err := try(ctx, o.laptop, "runuser", o.asOwner("bash", "-ec", selected+psql+
-			" -Atc 'SELECT sync_state, ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)' | grep -x 'sync|t'")...)
+			" -Atc 'SELECT sync_state, ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)' | grep -x -e 'sync|t' -e 'quorum|t'")...)
 		return err
 	})
 	o.start(install).answerSudo().ends(0, nothingToDo)
