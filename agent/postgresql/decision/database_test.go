@@ -47,6 +47,8 @@ func TestDatabase(t *testing.T) {
 			keys: keys{copyingKey: "you"}, note: "waiting for you"},
 		"that board is offline": {facts: all(notStreams, key(copyingKey, "you"), offline("c")), lasted: long, patroni: Stop,
 			keys: keys{copyingKey: "me"}, note: "is copying"},
+		"its service does not run": {facts: all(notStreams, key(copyingKey, "you"), reports("c", Report{State: Silent})), lasted: long,
+			patroni: Stop, keys: keys{copyingKey: "me"}, note: "is copying"},
 		"no room": {facts: all(notStreams, key(copyingKey, "me"), func(f *Facts) { f.Disk.Free = 1779 << 20 }), lasted: long,
 			patroni: Allow, keys: keys{copyingKey: ""}, note: "Make 1780 MB available", needs: NeedsRoom},
 		"an earlier database makes room": {facts: all(noServer, func(f *Facts) { f.Disk.Free, f.Diverged = 1<<30, "/d" }), lasted: long,

@@ -160,11 +160,12 @@ func (p *pass) copyAgain() {
 // roomForCopy includes the space that has to stay free, or the primary would refuse writes once the copy streams.
 func (f Facts) roomForCopy() int64 { return f.Source.Size + f.Disk.Floor()*5/4 }
 
-// mayBeCopying is false for a board that is offline or has given up, so that it does not keep the others waiting.
+// mayBeCopying is false for a board that is offline, has given up or does not run its service, so that it does not keep
+// the others waiting. Taking turns only spares the primary, so a wrong guess does no harm.
 func (f Facts) mayBeCopying(member string) bool {
 	if f.Fleet == nil {
 		return true
 	}
 	b, _ := f.Fleet.boardOf(member)
-	return b.Online && b.current().Needs == ""
+	return b.Online && b.current().Needs == "" && b.current().State != Silent
 }
