@@ -72,42 +72,42 @@ func (s *site) rebootWithShortPauses(limits testtier.Limits) {
 	mustContain(s.t, s.repeat("agent reboot --all --yes"), "PostgreSQL's primary moves")
 }
 
-// guardTheAPI looks for the password in all that the boards receive during a failover, and then uses it from the laptop.
+// guardTheAPI uses the password from the laptop, and then looks for it in all that the boards receive during a switchover.
 func (s *site) guardTheAPI() {
 	password := s.types("agent etcdctl get --print-value-only /cards/postgresql/api")
-	var stops []func() []byte
-	for _, b := range s.in {
-		stops = append(stops, s.capture(b))
-	}
-	s.repeat("agent reboot --yes --board " + s.name(s.primary()))
-	s.mustBeWhole("a failover")
-	var traffic []byte
-	for _, stop := range stops {
-		traffic = append(traffic, stop()...)
-	}
-	if !bytes.Contains(traffic, []byte("Authorization: Basic")) && !bytes.Contains(traffic, []byte("authorization: Basic")) {
-		s.t.Error("no request between two Patronis was captured")
-	}
-	if bytes.Contains(traffic, []byte(base64.StdEncoding.EncodeToString([]byte("patroni:"+password)))) {
-		s.t.Error("the password of Patroni's API has crossed the network")
-	}
-	primary := s.primary()
-	for from, want := range map[*Board]int{s.laptop: http.StatusForbidden, primary: http.StatusAccepted} {
-		host := primary.Address()
-		if from == primary {
-			host = "127.0.0.1"
-		}
+	post := func(from *Board, host, path, body string, want int) {
 		client := http.Client{Transport: &http.Transport{DialContext: func(_ context.Context, network, address string) (net.Conn, error) {
 			return from.wired.Dial(net.Dialer{}, network, address)
 		}}}
-		response, err := client.Post("http://patroni:"+password+"@"+host+":8008/reload", "", nil)
+		response, err := client.Post("http://patroni:"+password+"@"+host+":8008"+path, "application/json", strings.NewReader(body))
 		if err != nil {
 			s.t.Fatal(err)
 		}
 		response.Body.Close()
 		if response.StatusCode != want {
-			s.t.Errorf("a change with the password, sent to %s, gets %s", host, response.Status)
+			s.t.Errorf("%s with the password, sent to %s, gets %s", path, host, response.Status)
 		}
+	}
+	primary := s.primary()
+	post(s.laptop, primary.Address(), "/reload", "", http.StatusForbidden)
+
+	// In a switchover, unlike some failovers, every version of Patroni asks the other members for their state.
+	var stops []func() []byte
+	for _, b := range s.replicas() {
+		stops = append(stops, s.capture(b))
+	}
+	leader := s.types("agent etcdctl get --print-value-only /service/main/leader")
+	post(primary, "127.0.0.1", "/switchover", fmt.Sprintf(`{"leader": %q}`, leader), http.StatusOK)
+	s.mustBeWhole("a switchover")
+	var traffic []byte
+	for _, stop := range stops {
+		traffic = append(traffic, stop()...)
+	}
+	if !bytes.Contains(bytes.ToLower(traffic), []byte("authorization: basic")) {
+		s.t.Error("no request between two Patronis was captured")
+	}
+	if bytes.Contains(traffic, []byte(base64.StdEncoding.EncodeToString([]byte("patroni:"+password)))) {
+		s.t.Error("the password of Patroni's API has crossed the network")
 	}
 }
 
