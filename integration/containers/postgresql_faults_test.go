@@ -152,23 +152,25 @@ func (s *site) renameAndCutPower() {
 	s.cutPowerFor(0, s.in...)
 }
 
-// rejoinAfterMuchWAL cuts the primary's power far behind its last checkpoint, twice. The second time, its WAL is gone too.
+// rejoinAfterMuchWAL loses the primary long after its last checkpoint, twice. The first time it only loses its network, so it
+// shuts down with a checkpoint that removes old WAL. The second time it also loses power, and pg_rewind fails.
 func (s *site) rejoinAfterMuchWAL() {
-	for _, withoutWAL := range []bool{false, true} {
+	for _, rewindFails := range []bool{false, true} {
 		s.repeat(s.db.command("CHECKPOINT"))
-		s.load(150)
+		s.load(170)
 		s.loading.Wait()
-		primary := s.primary()
-		if withoutWAL {
+		primary, began := s.primary(), time.Now()
+		if rewindFails {
 			primary.WriteFile("/etc/patroni_env.conf", []byte("PATRONI_POSTGRESQL_BIN_PG_REWIND=/usr/local/bin/rewind\n"), 0o644)
 			primary.WriteFile("/usr/local/bin/rewind", []byte("#!/bin/sh\n[ \"$1\" = --help ]\n"), 0o755)
+			s.unplugFor(3*time.Second, primary) // its last commits then reach no replica
+			s.cutPowerFor(40*time.Second, primary)
+		} else {
+			s.unplugFor(45*time.Second, primary)
 		}
-		// Its last commits then reach no replica.
-		s.unplugFor(3*time.Second, primary)
-		s.cutPowerFor(40*time.Second, primary)
 		s.mustBeWhole("the return of a former primary")
-		log := must(s.t, primary, "journalctl", "--boot", "--unit=patroni", "--output=cat", "--grep=rewind")
-		if primary.image.over.suite == newest && withoutWAL {
+		log := must(s.t, primary, "journalctl", fmt.Sprint("--since=@", began.Unix()), "--unit=patroni", "--output=cat", "--grep=rewind")
+		if primary.image.over.suite == newest && rewindFails {
 			awaitShell(s.t, primary, "ls -d /var/lib/postgresql/*/patroni.diverged")
 			must(s.t, primary, "rm", "/etc/patroni_env.conf")
 		} else if !regexp.MustCompile(`running pg_rewind from .*channel_binding=require`).MatchString(log) ||
