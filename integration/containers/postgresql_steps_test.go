@@ -140,7 +140,9 @@ func (s *site) fillCards(insists bool) {
 
 // remove takes a board out of the fleet with a command, and then gives it a new card.
 func (s *site) remove(b *Board, command string) (said string) {
-	said = s.repeat(command + " " + s.name(b))
+	// Once all other boards have been re-flashed, the laptop trusts none of them with a new secret. Its hint names a file.
+	said = s.repeat(fmt.Sprintf(`set -o pipefail; %s %s 2>&1 | tee said || { grep -oP 'delete \K\S+json' said | xargs rm -f; false; }`,
+		command, s.name(b)))
 	s.in = slices.DeleteFunc(s.in, func(other *Board) bool { return other == b })
 	s.mustBeWhole(command)
 	if strings.Contains(command, "leave") && s.version != releasedVersion {
