@@ -3,6 +3,7 @@ package postgresql
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -54,13 +55,26 @@ func (p process) isTool() bool {
 	return p.runs("initdb", "pg_basebackup", "pg_rewind") || p.runs("postgres") && slices.Contains(p.args, "--single")
 }
 
+var hostSetting = regexp.MustCompile(`\bhost=(\S+)`)
+
+// host returns the server that a tool connects to, or "".
+func (p process) host() string {
+	if found := hostSetting.FindStringSubmatch(strings.Join(p.args, " ")); found != nil {
+		return found[1]
+	}
+	return ""
+}
+
 func describe(all []process) (d decision.Processes) {
 	for _, p := range all {
 		title, isChild := strings.CutPrefix(p.args[0], "postgres: ")
 		d.Patroni = d.Patroni || p.isPatroni()
 		d.PostgreSQL = d.PostgreSQL || p.isPostmaster() || isChild
 		d.Tool = d.Tool || p.isTool()
-		d.Fetching = d.Fetching || p.runs("pg_basebackup", "pg_rewind")
+		if p.runs("pg_basebackup", "pg_rewind") {
+			d.Fetching = true
+			d.FetchesFrom = p.host()
+		}
 		if words := strings.Fields(title); isChild && len(words) > 3 && words[1] == "startup" {
 			d.Recovering = words[len(words)-1]
 		}

@@ -24,12 +24,12 @@ func (p *pass) tendDatabase() {
 		p.tendWithoutEtcd(withoutEtcd)
 		return
 	}
-	sourceChanged := p.followSource()
+	disconnected := p.followSource()
 	p.memory.founding = p.isFounder()
 	switch {
 	case p.plan.Config.Member == "":
 		p.step("waiting for the agent")
-	case p.Patroni.Fetching && sourceChanged:
+	case p.Patroni.Fetching && disconnected:
 		p.plan.Patroni = Kill // it would wait for its lost connection for up to two hours
 	case !p.Data.Exists || p.Data.Partial && p.Old.Exists || p.isUnfinished():
 		p.tendBlank()
@@ -61,20 +61,24 @@ func (f Facts) isUnlisted() bool {
 	return f.Patroni.Patroni && !f.Keys.has(membersPrefix+f.Config.Member)
 }
 
-// followSource reports whether the primary, its address or this board's address has changed since the last pass.
-func (p *pass) followSource() bool {
-	leader := p.Keys.Leader()
-	source := fmt.Sprint(leader, p.Keys.Member(leader).URL, p.plan.Config.Host)
-	changed := p.memory.source != "" && source != p.memory.source
-	p.memory.source = source
-	if changed {
-		p.memory.stalled = since{}
-		p.memory.replacing = false
-		p.memory.forked = false
-		p.memory.streaming = since{} // so that the new primary is asked for its history
+// followSource starts afresh if the primary, its address or this board's address has changed since the last pass. It
+// reports whether that has cut a tool off from the primary. Patroni may have seen a failover first, and begun to rewind.
+func (p *pass) followSource() (disconnected bool) {
+	before := p.memory.route
+	now := route{primary: p.Keys.Leader(), to: p.Keys.Member(p.Keys.Leader()).host(), from: p.plan.Config.Host}
+	p.memory.route = now
+	if before == (route{}) || now == before {
+		return false
 	}
-	return changed
+	p.memory.stalled = since{}
+	p.memory.replacing = false
+	p.memory.forked = false
+	p.memory.streaming = since{} // so that the new primary is asked for its history
+	return now.from != before.from || now.to == "" || now.to != p.Patroni.FetchesFrom
 }
+
+// route is a replica's way to the primary.
+type route struct{ primary, from, to string }
 
 // settleOld ends a copy. PostgreSQL answers queries only once its database is consistent, so the copy is sound.
 func (p *pass) settleOld() {

@@ -186,15 +186,31 @@ func TestAReplicaThatCrashesWheneverItStartsIsCopied(t *testing.T) {
 	t.Error("it is left alone")
 }
 
-func TestACopyFromALostPrimaryIsEnded(t *testing.T) {
-	f := factsWith(noServer, partial, func(f *Facts) { f.Patroni.Tool, f.Patroni.Fetching = true, true })
-	_, memory := Decide(Memory{}, f)
-	if plan, _ := Decide(memory, f); plan.Patroni != Allow {
-		t.Errorf("a copy that runs gets %d", plan.Patroni)
+// A pg_rewind that is ended leaves a database that can only be copied again.
+func TestOnlyAFetchThatHasLostItsConnectionIsEnded(t *testing.T) {
+	at := func(member, host string) change {
+		return key(membersPrefix+member, `{"conn_url":"postgres://`+host+`:5432/postgres"}`)
 	}
-	key(LeaderKey, "you")(&f)
-	if plan, _ := Decide(memory, f); plan.Patroni != Kill {
-		t.Errorf("after a failover, it gets %d", plan.Patroni)
+	from := func(host string) change {
+		return func(f *Facts) { f.Patroni = Processes{Patroni: true, Tool: true, Fetching: true, FetchesFrom: host} }
+	}
+	failover := all(key(LeaderKey, "you"), at("you", "10.0.0.3"))
+	for name, c := range map[string]struct {
+		then change
+		want Control
+	}{
+		"nothing has changed":                {from("10.0.0.2"), Allow},
+		"the primary was lost":               {all(from("10.0.0.2"), failover), Kill},
+		"it has a new address":               {all(from("10.0.0.2"), at("boss", "10.0.0.9")), Kill},
+		"this board has one":                 {all(from("10.0.0.2"), board("a", func(b *Board) { b.Address = "10.0.0.9" })), Kill},
+		"Patroni has seen a failover sooner": {all(from("10.0.0.3"), failover), Allow},
+	} {
+		f := factsWith(noServer, at("boss", "10.0.0.2"))
+		_, memory := Decide(Memory{}, f)
+		c.then(&f)
+		if plan, _ := Decide(memory, f); plan.Patroni != c.want {
+			t.Errorf("%s: Patroni gets %d", name, plan.Patroni)
+		}
 	}
 }
 

@@ -78,8 +78,8 @@ type Memory struct {
 	started     time.Time
 	lastPass    time.Time
 	space       Level
-	source      string // the primary and the addresses in the last pass
-	unlisted    since  // Patroni runs, but has no key in etcd
+	route       route // in the last pass
+	unlisted    since // Patroni runs, but has no key in etcd
 	noEtcd      since
 	founding    bool
 	stalled     since

@@ -68,6 +68,8 @@ type Processes struct {
 	PostgreSQL bool
 	Tool       bool // initdb, pg_basebackup, pg_rewind or a crash recovery
 	Fetching   bool // that tool reads from the primary
+	// FetchesFrom is the host in that tool's arguments, or "".
+	FetchesFrom string
 	// Recovering is the name of the WAL segment in the title of PostgreSQL's startup process, or "".
 	Recovering string
 }

@@ -98,6 +98,12 @@ type Member struct {
 	Checkpointed *bool `json:"checkpoint_after_promote"`
 }
 
+func (m Member) host() string {
+	_, address, _ := strings.Cut(m.URL, "://")
+	host, _, _ := strings.Cut(address, ":")
+	return host
+}
+
 func (m Member) isPrimary() bool { return m.Role == "primary" || m.Role == "master" }
 
 // Member returns the entry of a Patroni member.
