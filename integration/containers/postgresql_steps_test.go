@@ -119,17 +119,16 @@ func (s *site) fillCards(insists bool) {
 	s.load(4 * megabytes)
 	s.loading.Wait()
 	if s.version != releasedVersion {
-		outside.Eventually(s.t, "the status says that writes are refused", takeOver, func(context.Context) error {
-			if status, _, _ := s.look(); !slices.Contains(status.Board.WarningIDs, "postgresql/full") {
-				s.load(megabytes) // a checkpoint may have freed enough room meanwhile
-				s.loading.Wait()
-				return fmt.Errorf("it says: %s", status.Health.Text)
+		outside.Eventually(s.t, "writes are refused, and the status says so", takeOver, func(context.Context) error {
+			status, _, _ := s.look()
+			refusal := s.writer.works()
+			if refusal != nil && slices.Contains(status.Board.WarningIDs, "postgresql/full") {
+				return nil
 			}
-			return nil
+			s.load(megabytes) // a checkpoint may have freed enough room meanwhile, which the status shows a moment later
+			s.loading.Wait()
+			return fmt.Errorf("it says: %s. The client's error is: %v", status.Health.Text, refusal)
 		})
-		if s.writer.works() == nil {
-			s.t.Fatal("the status says that writes are refused, but they work")
-		}
 		if insists {
 			s.insist()
 		}
