@@ -40,6 +40,7 @@ import (
 	"muster/cmd/agent/internal/commands/backup"
 	"muster/cmd/agent/internal/commands/change"
 	"muster/cmd/agent/internal/commands/clients"
+	"muster/cmd/agent/internal/commands/database"
 	"muster/cmd/agent/internal/commands/inspect"
 	"muster/cmd/agent/internal/commands/membership"
 	"muster/cmd/agent/internal/commands/secrets"
@@ -107,6 +108,8 @@ func groups(a *cli.App, e effects) []program.Group {
 			Commands: (&membership.Group{App: a, Service: e.service}).Commands},
 		{ID: "clients", Title: "Applications and data:",
 			Commands: (&clients.Group{App: a, Etcdctl: e.etcdctl}).Commands},
+		{ID: "database", Title: "PostgreSQL:",
+			Commands: (&database.Group{App: a, Service: e.service}).Commands},
 		{ID: "secrets", Title: "Access and secrets:",
 			Commands: (&secrets.Group{App: a, ClockUnset: e.clockUnset}).Commands},
 		{ID: "service", Title: "Service and program:",

@@ -43,7 +43,7 @@ var SignedVerbs = []string{"reboot", "hostname", "leave", "yield", "claim"}
 // "__complete".
 var PortableVerbs = []string{"", "help", "version", "completion", "__complete", "man", "profile",
 	"init", "profile new", "profile check", "profile show", "owner", "owner new", "rollout sign",
-	"card", "install", "snapshot", "snapshot verify", "cert", "access", "etcdctl", "etcdutl", "etcd", "proxy"}
+	"card", "install", "snapshot", "snapshot verify", "cert", "access", "etcdctl", "etcdutl", "etcd", "proxy", "postgresql"}
 
 // programs are those that steps may run. All but the agent concern the machine on which they are typed.
 var programs = strings.Fields("agent apt chgrp chmod chown dmesg dpkg du etcdctl install ip journalctl passwd ping ss systemctl timedatectl")

@@ -1,5 +1,5 @@
 // Package service holds the commands for the systemd service and the program itself: service, hostname, run, version
-// and completion, and the hidden man, etcd and postgresql.
+// and completion, and the hidden man and etcd.
 package service
 
 import (
@@ -31,6 +31,5 @@ func (g *Group) Commands() []*cobra.Command {
 		g.completionCommand(),
 		g.manCommand(),
 		g.etcdCommand(),
-		g.postgresqlCommand(),
 	}
 }

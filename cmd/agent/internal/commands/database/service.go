@@ -1,4 +1,4 @@
-package service
+package database
 
 import (
 	"context"
@@ -16,12 +16,10 @@ import (
 	"muster/internal/quote"
 )
 
-// postgresqlCommand has the processes of the PostgreSQL setup. Only its units and its script run them.
-func (g *Group) postgresqlCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "postgresql", Short: "Look after this board's PostgreSQL (internal)", Hidden: true,
-		Args: cli.NoArgs}
+// serviceCommands are the processes of the PostgreSQL setup. Only its units and its script run them.
+func (g *Group) serviceCommands() (commands []*cobra.Command) {
 	add := func(name, short string, run func(context.Context) error) {
-		cmd.AddCommand(&cobra.Command{Use: name, Short: short, Hidden: true, Args: cli.NoArgs,
+		commands = append(commands, &cobra.Command{Use: name, Short: short, Hidden: true, Args: cli.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error { return run(cmd.Context()) }})
 	}
 	add("run", "Run the service", g.runPostgreSQL)
@@ -29,7 +27,7 @@ func (g *Group) postgresqlCommand() *cobra.Command {
 	add(postgresql.StartVerb, "Run Patroni once the service allows it",
 		func(ctx context.Context) error { return postgresql.StartPatroni(ctx, g.Environ) })
 	add("progress", "Print how far this board's first setup has got", g.printProgress)
-	return cmd
+	return commands
 }
 
 func (g *Group) runPostgreSQL(ctx context.Context) error {
