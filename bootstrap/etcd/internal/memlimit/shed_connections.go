@@ -115,7 +115,11 @@ func (s *Shedder) Shed() {
 	s.received = map[uint64]uint64{}
 	var all []connection
 	s.each(func(c connection, state linux.TCPState) {
-		c.traffic, s.received[c.socket] = state.Received-before[c.socket]+state.Unsent, state.Received
+		c.traffic, s.received[c.socket] = state.Unsent, state.Received
+		// Without an earlier poll, a connection that has merely been open for long would seem heavy.
+		if before != nil {
+			c.traffic += state.Received - before[c.socket]
+		}
 		all = append(all, c)
 	})
 	s.close(surplus(all, int(bootstrap.LoadLimit(s.memory).Connections)), bootstrap.LimitConnections,
@@ -127,7 +131,6 @@ func (s *Shedder) Shed() {
 			live += 2 * int64(c.traffic)
 		}
 	}
-	// Without an earlier poll, a connection that has merely been open for long would seem heavy.
 	if live > admission.Critical(s.memory) || full && before != nil {
 		s.close(heaviest(all), bootstrap.LimitRequests, "closed client connections because memory is about to run out. "+
 			"Those clients must send fewer large requests at once, and read their responses")

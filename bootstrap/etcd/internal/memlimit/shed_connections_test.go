@@ -3,6 +3,7 @@ package memlimit
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"runtime"
@@ -41,15 +42,14 @@ func TestConnectionsToShed(t *testing.T) {
 	}
 }
 
-// connect returns the server's end of a connection whose client reads nothing, and its descriptor.
-func connect(t *testing.T) (server net.Conn, fd int) {
+// connect returns both ends of a connection, and the descriptor of the server's.
+func connect(t *testing.T) (client, server net.Conn, fd int) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	client, err := net.Dial("tcp", l.Addr().String())
-	if err != nil {
+	if client, err = net.Dial("tcp", l.Addr().String()); err != nil {
 		t.Fatal(err)
 	}
 	if server, err = l.Accept(); err != nil {
@@ -63,7 +63,7 @@ func connect(t *testing.T) (server net.Conn, fd int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return server, fd
+	return client, server, fd
 }
 
 // The last collection has seen a small heap, and the next one does not come in time.
@@ -71,8 +71,8 @@ func TestHeavyClientIsClosedBetweenCollections(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux reports a connection's traffic")
 	}
-	heavy, heavyFD := connect(t)
-	modest, modestFD := connect(t)
+	_, heavy, heavyFD := connect(t)
+	_, modest, modestFD := connect(t)
 	s := NewShedder(512<<20, func(visit func(int)) error { visit(heavyFD); visit(modestFD); return nil },
 		&admission.Gate{}, zap.NewNop())
 	runtime.GC()
@@ -93,5 +93,33 @@ func TestHeavyClientIsClosedBetweenCollections(t *testing.T) {
 	}
 	if _, err := modest.Write([]byte("x")); err != nil {
 		t.Errorf("the modest client was closed: %v", err)
+	}
+}
+
+// The heap has become critical within one collection, so the shedder has not counted the connections before.
+func TestPastTrafficIsNotBlamed(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux reports a connection's traffic")
+	}
+	client, server, fd := connect(t)
+	send := func() {
+		go func() { _, _ = client.Write(make([]byte, 4*heavyTraffic)) }() // the read fails too if this does
+		if _, err := io.CopyN(io.Discard, server, 4*heavyTraffic); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s := NewShedder(64<<20, func(visit func(int)) error { visit(fd); return nil }, &admission.Gate{}, zap.NewNop())
+	send()
+	held := make([]byte, 48<<20)
+	defer runtime.KeepAlive(held)
+	runtime.GC()
+	s.Shed()
+	if _, err := server.Write([]byte("x")); err != nil {
+		t.Fatalf("the client was closed for what it had sent before the memory ran out: %v", err)
+	}
+	send()
+	s.Shed()
+	if _, err := server.Write([]byte("x")); err == nil {
+		t.Error("the client that keeps sending is still connected")
 	}
 }
