@@ -122,11 +122,7 @@ func TestRefusalsCauseNoStorm(t *testing.T) {
 	const memory = 32 << 20
 	config := members(t, 1, TLSFiles{})[0]
 	config.BoardMemory, config.Gateway = memory, true
-	spawnAll(t, []Config{config})
-	client := dial(t, config).c
-	if err := putKeys(t, client, "k", 50, 200_000); err != nil {
-		t.Fatal(err)
-	}
+	client := filledMember(t, config, "k", 50, 200_000)
 	post := func(path, body string) error {
 		request, _ := http.NewRequestWithContext(soon(t), http.MethodPost, config.ClientURL+path, strings.NewReader(body))
 		response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)

@@ -28,6 +28,22 @@ func memberWith(t *testing.T, memory int64) (*Child, Config, *clientv3.Client) {
 	return children[0], cs[0], dial(t, cs...).c
 }
 
+// filledMember starts a single member that has n keys under a prefix. It writes them with ample memory, and then restarts
+// with the configuration's. On a board as small as those of these tests, a few requests of a megabyte take most of the
+// heap, and the member would rightly close the connection that sends them.
+func filledMember(t *testing.T, config Config, prefix string, n, bytes int) *clientv3.Client {
+	t.Helper()
+	ample := config
+	ample.BoardMemory = 512 << 20
+	children, _ := spawnAll(t, []Config{ample})
+	writer := dial(t, ample).c
+	if err := errors.Join(putKeys(t, writer, prefix, n, bytes), children[0].Stop(soon(t))); err != nil {
+		t.Fatal(err)
+	}
+	spawnAll(t, []Config{restarted(config)})
+	return dial(t, config).c
+}
+
 // putKeys writes n keys under a prefix, a hundred or a megabyte at a time.
 func putKeys(t *testing.T, client *clientv3.Client, prefix string, n, bytes int, options ...clientv3.OpOption) error {
 	var puts []clientv3.Op
@@ -135,11 +151,10 @@ func TestWritesGoByTheWeakestMember(t *testing.T) {
 
 // A client that gives up interrupts the sizing of its call, and etcd may still propose a call that has been cancelled.
 func TestCancelledCallIsNotAdmitted(t *testing.T) {
-	_, _, client := memberWith(t, 64<<20)
 	const keys = 10_000
-	if err := putKeys(t, client, "k/", keys, 2000); err != nil {
-		t.Fatal(err)
-	}
+	config := members(t, 1, TLSFiles{})[0]
+	config.BoardMemory = 64 << 20
+	client := filledMember(t, config, "k/", keys, 2000)
 	prefix := clientv3.WithPrefix()
 	for name, op := range map[string]clientv3.Op{
 		"a deletion that returns its keys": clientv3.OpDelete("k/", prefix, clientv3.WithPrevKV()),

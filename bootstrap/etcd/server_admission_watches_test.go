@@ -138,10 +138,9 @@ func TestLaggingWatchLearnsOfACompaction(t *testing.T) {
 }
 
 func TestWatchEndsAtARevisionBeyondMemory(t *testing.T) {
-	_, _, client := memberWith(t, 64<<20)
-	if err := putKeys(t, client, "k", 100, 200_000); err != nil {
-		t.Fatal(err)
-	}
+	config := members(t, 1, TLSFiles{})[0]
+	config.BoardMemory = 64 << 20
+	client := filledMember(t, config, "k", 100, 200_000)
 	watch := client.Watch(soon(t), "k", clientv3.WithPrefix(), clientv3.WithPrevKV())
 	mustDo(t, client, clientv3.OpDelete("k", clientv3.WithPrefix()), clientv3.OpPut("k", "later"))
 	r := <-watch
