@@ -37,6 +37,7 @@ type Client struct {
 	socket string // "" if the agent is on another machine
 	http   *http.Client
 	logIn  func(context.Context) error // may be nil
+	note   func(text string)           // tells the user about a gap in the connection; nil on the control socket
 }
 
 // ErrRefused means that the agent has refused a request, for example because it would cost the quorum or lose data.
@@ -164,13 +165,26 @@ func (c *Client) post(ctx context.Context, what bootstrap.Request, body io.Reade
 	return fromBoard(resp, fmt.Errorf("the %s request to the agent failed: %s", what, resp.Status))
 }
 
-func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
+func newRequest(ctx context.Context, method, path string, body io.Reader) (*http.Request, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "http://agent"+path, body)
 	if err != nil {
 		return nil, fmt.Errorf("cannot build the request %s to the agent: %w", path, err)
 	}
+	return req, nil
+}
+
+func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
+	req, err := newRequest(ctx, method, path, body)
+	if err != nil {
+		return nil, err
+	}
+	return c.send(req)
+}
+
+func (c *Client) send(req *http.Request) (*http.Response, error) {
+	path := req.URL.RequestURI()
 	if c.logIn != nil {
-		_ = c.logIn(ctx) // the request then reports a failure
+		_ = c.logIn(req.Context()) // the request then reports a failure
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {

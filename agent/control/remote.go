@@ -52,14 +52,15 @@ func RemoteHandler(a Agent, directory func(context.Context) (Directory, error)) 
 // NewRemoteClient returns a client for the agent on another machine. It returns the transport's errors unchanged. Its
 // timeout is long enough for the transport to search for a board twice.
 func NewRemoteClient(transport http.RoundTripper) *Client {
-	return &Client{http: &http.Client{Transport: transport, Timeout: 90 * time.Second}}
+	return &Client{http: &http.Client{Transport: transport, Timeout: 90 * time.Second}, note: func(string) {}}
 }
 
 // NewLoginClient is NewRemoteClient for a transport that needs a login. logIn is called before each request, and may
-// ask for a password, so the request's timeout begins only afterwards.
-func NewLoginClient(transport http.RoundTripper, logIn func(context.Context) error) *Client {
+// ask for a password, so the request's timeout begins only afterwards. note is told when the client begins to wait for
+// a lost connection.
+func NewLoginClient(transport http.RoundTripper, logIn func(context.Context) error, note func(text string)) *Client {
 	c := NewRemoteClient(transport)
-	c.logIn = logIn
+	c.logIn, c.note = logIn, note
 	return c
 }
 
@@ -75,8 +76,9 @@ func fromBoard(resp *http.Response, err error) error {
 	return err
 }
 
-// Repeatable reports whether a request can safely be retried. That is the case if it only reads, and its response fits
-// into memory.
+// Repeatable reports whether a request can safely be retried on any board. That is the case if it only reads, its
+// response fits into memory, and it is not part of [Client.AcrossGaps].
 func Repeatable(r *http.Request) bool {
-	return r.Method == http.MethodGet && !strings.HasPrefix(r.URL.Path, snapshotsPath+"/")
+	return r.Method == http.MethodGet && !strings.HasPrefix(r.URL.Path, snapshotsPath+"/") &&
+		r.Context().Value(sameBoard{}) == nil
 }

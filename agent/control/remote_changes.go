@@ -21,7 +21,7 @@ type Doorkeeper interface {
 
 // remoteRoute describes how a route of [Handler] is served to other machines.
 type remoteRoute struct {
-	verb    string // the command's name in the event log, or "" if the route changes nothing
+	verb    string // the command's name in the event log, or "" if the route changes nothing or continues a transfer
 	checks  bool   // the request is a dry run if its body sets "check"
 	upload  bool   // the body is a file, and is streamed
 	goesOn  bool   // the operation continues if the connection breaks
@@ -73,6 +73,11 @@ func remoteRoutes() []remoteRoute {
 		{pattern: "POST " + snapshotsPath + "/{name}/rehearse", verb: "snapshot rehearse"},
 		{pattern: "DELETE " + snapshotsPath + "/{name}", verb: "snapshot rm"},
 		{pattern: "POST " + exportPath, verb: "snapshot export"},
+		{pattern: "POST " + transfersPath, verb: "upload a file"},
+		{pattern: "GET " + transfersPath + "/{name}"},
+		{pattern: "GET " + transfersPath + "/{name}/file"},
+		{pattern: "PUT " + transfersPath + "/{name}/file", upload: true},
+		{pattern: "DELETE " + transfersPath + "/{name}"},
 		{pattern: "GET " + historyPath},
 		{pattern: "GET " + operationsPath},
 		{pattern: "POST " + restorePath, verb: "restore", checks: true, goesOn: true},

@@ -45,7 +45,7 @@ func (p prompting) RoundTrip(req *http.Request) (*http.Response, error) {
 func TestTimeoutBeginsAfterTheLogin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ssh := prompting{time.Now().Add(5 * time.Minute)}
-		if _, err := NewLoginClient(ssh, ssh.LogIn).Status(t.Context()); err != nil {
+		if _, err := NewLoginClient(ssh, ssh.LogIn, nil).Status(t.Context()); err != nil {
 			t.Error(err)
 		}
 	})

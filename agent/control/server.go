@@ -91,6 +91,9 @@ func Handler(a Agent) *http.ServeMux {
 	if e, ok := a.(Exporter); ok {
 		handleExport(mux, e)
 	}
+	if t, ok := a.(Transferrer); ok {
+		handleTransfers(mux, t.Transfers())
+	}
 	if d, ok := a.(Deleter); ok {
 		handleDelete(mux, d)
 	}

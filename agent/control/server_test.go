@@ -199,8 +199,11 @@ func TestStatusSocketAnswersNoMore(t *testing.T) {
 		args := []reflect.Value{reflect.ValueOf(t.Context())}
 		for j := 1; j < method.Type().NumIn(); j++ {
 			arg := reflect.Zero(method.Type().In(j))
-			if method.Type().In(j) == reflect.TypeFor[io.Reader]() {
+			switch method.Type().In(j) {
+			case reflect.TypeFor[io.Reader](), reflect.TypeFor[io.ReaderAt]():
 				arg = reflect.ValueOf(strings.NewReader("bytes"))
+			case reflect.TypeFor[func(context.Context) error]():
+				arg = reflect.ValueOf(client.Interface().(*Client).Join)
 			}
 			args = append(args, arg)
 		}

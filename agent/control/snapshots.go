@@ -250,5 +250,5 @@ func (c *Client) DiscardUpload(ctx context.Context, name string) error {
 func (c *Client) withoutTimeout() *Client {
 	http := *c.http
 	http.Timeout = 0
-	return &Client{socket: c.socket, http: &http, logIn: c.logIn}
+	return &Client{socket: c.socket, http: &http, logIn: c.logIn, note: c.note}
 }

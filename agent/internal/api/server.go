@@ -51,12 +51,14 @@ type Server struct {
 	router        *peer.Router
 	prober        probe.Runner
 	uploads       uploads
+	transfers     control.Transfers
 }
 
 // NewServer returns a server without a view. Set Started, Run and EventLog before serving.
 func NewServer(router *peer.Router) *Server {
 	s := &Server{router: router, decided: make(chan struct{}), Requests: make(chan Request),
 		Cancellations: make(chan Request), RollCalls: make(chan chan<- []string)}
+	s.transfers.Stage = s.stageUpload
 	peer.Serve(router, bugReports, s.serveBugReport)
 	peer.Serve(router, logMessages, s.serveLog)
 	peer.Serve(router, boardActions, s.serveAction)

@@ -68,6 +68,7 @@ type daemon interface {
 	control.Actor
 	control.Prober
 	control.Tracker
+	control.Transferrer
 	control.UploadPreparer
 }
 

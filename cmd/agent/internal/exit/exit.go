@@ -187,7 +187,7 @@ func RemoteRemedy(err error) problem.Remedy {
 	switch {
 	case errors.Is(err, remote.ErrSecret):
 		return problem.RemoteSecret.Remedy()
-	case errors.Is(err, remote.ErrLost):
+	case errors.Is(err, control.ErrLost):
 		return problem.RemoteLost.Remedy()
 	case errors.As(err, new(*remote.StandInError)):
 		return problem.RemoteStandIn.Remedy()

@@ -14,9 +14,6 @@ import (
 	"muster/agent/control"
 )
 
-// ErrLost says that a board may have accepted a request for a change, but its answer has not arrived.
-var ErrLost = errors.New("the connection was lost")
-
 const (
 	// changeProbes lets a request for a change outlast half a minute without a network, whereas a read soon tries
 	// another board.
@@ -51,7 +48,7 @@ func (f *Fleet) sendOnce(req *http.Request) (*http.Response, error) {
 		if req.Context().Err() != nil {
 			return context.Cause(req.Context())
 		}
-		return fmt.Errorf("%s: %w: %v", to.board().Name, ErrLost, cause(err))
+		return fmt.Errorf("%s: %w: %v", to.board().Name, control.ErrLost, cause(err))
 	}
 	var source *sourceBody
 	if req.Body != nil {

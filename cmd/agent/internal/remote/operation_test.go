@@ -39,7 +39,7 @@ func TestARequestIsSentOnce(t *testing.T) {
 	l.mu.Lock()
 	l.hangsUp = true
 	l.mu.Unlock()
-	if _, client := l.requesting(""); !errors.Is(client.Rotate(t.Context()), ErrLost) {
+	if _, client := l.requesting(""); !errors.Is(client.Rotate(t.Context()), control.ErrLost) {
 		t.Error("a request without an answer is not called lost")
 	}
 	l.mustHaveRequested("one")

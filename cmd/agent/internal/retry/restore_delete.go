@@ -93,7 +93,7 @@ func (k *KeyOperation) End(ctx context.Context, failed error, unfinished bool) (
 	case failed == nil, k.Digest != "" && errors.Is(failed, control.ErrRefused):
 		fleet.ForgetID(k.Sent.ID)
 		return false, nil
-	case !unfinished && !errors.Is(failed, remote.ErrLost):
+	case !unfinished && !errors.Is(failed, control.ErrLost):
 		return false, nil
 	case !unfinished:
 		k.Note(failed.Error() + ". Waiting for the result of operation " + k.Sent.ID)

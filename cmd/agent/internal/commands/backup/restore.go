@@ -337,7 +337,7 @@ func (g *Group) restoreFailure(err error, how control.Restoring, done control.Re
 	switch {
 	case errors.Is(err, control.ErrRefused):
 		return err
-	case errors.Is(err, remote.ErrLost):
+	case errors.Is(err, control.ErrLost):
 		return exit.New(exit.Failed, err, undoHint(done).Then(problem.NothingToResume.Remedy()))
 	case done.Unfinished != "":
 		return exit.New(exit.Failed, err,
