@@ -15,8 +15,9 @@ import (
 	"muster/internal/linux"
 )
 
-// transferLife is how long a board keeps a file that nobody uses. It outlasts every gap that a client waits for.
-const transferLife = gapPatience + 2*time.Minute
+// transferLife is how long a board keeps a file that nobody uses. It outlasts every gap that a client waits for, and
+// the minutes that a slow link needs for the megabytes in the buffers along the way.
+const transferLife = gapPatience + 10*time.Minute
 
 var errNoTransfer = errors.New("the board no longer has the file that was being transferred, because its agent has " +
 	"restarted or the connection was lost for too long. Run the command again")

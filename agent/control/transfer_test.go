@@ -72,9 +72,9 @@ type poorBody struct {
 	link *poorLink
 }
 
-// Read takes a minute for each kilobyte, so that the copying between two gaps takes longer than gapPatience.
+// Read takes 20 s for each kilobyte, so that the copying between two gaps takes longer than gapPatience.
 func (b poorBody) Read(p []byte) (int, error) {
-	time.Sleep(time.Minute)
+	time.Sleep(20 * time.Second)
 	n, err := b.ReadCloser.Read(p[:min(len(p), 1000)])
 	l := b.link
 	l.mu.Lock()
