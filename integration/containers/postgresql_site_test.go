@@ -198,10 +198,6 @@ func (s *site) check() error {
 		if hidden != nil {
 			return hidden
 		}
-		// A recovery loses some of Patroni's keys. The warning about that would keep the status from ever saying that all is well.
-		for _, lost := range status.LostWrites {
-			_, _ = s.try(s.t.Context(), "agent salvage --dismiss "+lost.Archive)
-		}
 		if fault == nil {
 			if fault = s.agrees(status); fault == nil {
 				if err := s.checkCommits(); err == nil || errors.Is(err, errLost) {
@@ -232,6 +228,10 @@ func (s *site) agrees(status outside.Status) error {
 	}
 	if s.version == releasedVersion {
 		return nil
+	}
+	// Only Patroni and the boards write to this fleet's etcd, and such a warning would hide every "All is well".
+	if len(status.LostWrites) > 0 {
+		return fmt.Errorf("the status reports lost writes: %+v", status.LostWrites)
 	}
 	for _, w := range status.Board.WarningDetails {
 		if strings.HasPrefix(w.ID, "postgresql/") && w.ID != "postgresql/space" || strings.HasPrefix(w.ID, "setup/") {

@@ -20,6 +20,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/backup"
+	"muster/agent/postgresql/decision"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/internal/problem"
@@ -183,7 +184,7 @@ func (a *Auditor) compare(ctx context.Context, w bootstrap.LostWrites) error {
 	w.Present = true
 	request := control.Restoring{From: w.Archive, After: w.Since, Check: true}
 	read, err := a.backups.Restore(ctx, request, func(d control.Difference) error {
-		if w.Lost(d.OldRevision, d.NowRevision) {
+		if w.Lost(d.OldRevision, d.NowRevision) && !decision.IsBookkeeping(string(d.Key), d.Old, d.Now) {
 			keys++
 			w.Present = w.Present && d.NowRevision > 0
 		}

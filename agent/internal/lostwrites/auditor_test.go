@@ -114,3 +114,39 @@ func TestAnUnreadLogMayHoldLostWrites(t *testing.T) {
 		t.Errorf("the open reports are %+v, want one without a count", open)
 	}
 }
+
+// differing finds one difference.
+type differing control.Difference
+
+func (d differing) Restore(_ context.Context, _ control.Restoring, found func(control.Difference) error) (control.Restored, error) {
+	return control.Restored{}, found(control.Difference(d))
+}
+
+func TestBookkeepingIsNoLostWrite(t *testing.T) {
+	const settings = `{"ttl":20,"pause":true}`
+	for _, c := range []struct {
+		key  string
+		now  []byte
+		lost bool
+	}{
+		{key: "/service/main/status"},
+		{key: "/service/main/members/pi-1", now: []byte("{}")},
+		{key: "/service/main/muster-seal"},
+		{key: "/cards/postgresql/dumps/pi-1"},
+		{key: "/cards/progress/8f3a"},
+		{key: "/service/main/config"},
+		{key: "/service/main/config", now: []byte(`{"pause": true, "ttl": 20}`)},
+		{key: "/service/main/config", now: []byte(`{"ttl":20}`), lost: true},
+		{key: "/service/main/mine", lost: true},
+		{key: "/service/shop/status", lost: true},
+		{key: "/cards/k3s/token", lost: true},
+	} {
+		l, dir := openLedger(t)
+		auditor := NewAuditor(nil, l, dir, zerolog.Nop())
+		auditor.backups = differing{Key: []byte(c.key), Old: []byte(settings), OldRevision: 9, Now: c.now}
+		entry := bootstrap.LostWrites{Board: "a", Archive: "0001-recover", Suspicion: bootstrap.Suspicion{Since: 5}}
+		if err := auditor.compare(t.Context(), entry); err != nil || (len(l.Read().Open()) > 0) != c.lost {
+			t.Errorf("%s with %q: the open reports are %+v: %v", c.key, c.now, l.Read().Open(), err)
+		}
+	}
+}

@@ -20,6 +20,7 @@ const (
 	SealKey       = PatroniPrefix + "muster-seal"
 	settingsKey   = PatroniPrefix + "config"
 	failoverKey   = PatroniPrefix + "failover"
+	statusKey     = PatroniPrefix + "status"
 	membersPrefix = PatroniPrefix + "members/"
 )
 
