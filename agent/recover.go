@@ -188,6 +188,7 @@ func (f *fleet) build(ctx context.Context, b *board, next statedir.Record,
 		me := plan.Founders[0]
 		r := etcd.Remaking{From: b.dir.Path("etcd"), Generation: plan.Generation, Server: f.certificates.server(b.memory)}
 		r.Server.Dir, r.Server.Name, r.Server.PeerURL, r.Server.Token = path, me.Name, me.PeerURL, plan.Token
+		dropLeftovers(&r, b.state.Self, f.departures.Read().Listed(b.state, f.peers.list()))
 		remake := func() (err error) {
 			r.AccessOff = f.issuer.Access().Off
 			r.Applications = etcd.ApplicationNames(f.issuer.Applications())

@@ -35,6 +35,7 @@ type job struct {
 	HashAt     int64             `json:"hash_at,omitempty"`    // of the keys in the configuration's Dir, at this revision
 	Raise      uint64            `json:"raise,omitempty"`      // the generation for the revisions in the Dir
 	Least      int64             `json:"least,omitempty"`      // with Raise: see [Remaking]
+	Leftovers  offline.Leftovers `json:"leftovers,omitzero"`   // with Raise
 	Manifest   []byte            `json:"manifest,omitempty"`   // with Snapshot: written into that file
 	Extract    *extraction       `json:"extract,omitempty"`    // with Snapshot: [Subprocess.ExtractKeys]
 	Convert    *Stock            `json:"convert,omitempty"`    // into the configuration's Dir: [Subprocess.Convert]
@@ -167,7 +168,8 @@ func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 	case c.Errand.HashAt != 0:
 		snapshot, err = offline.HashAt(c.Dir, c.Errand.HashAt)
 	case c.Errand.Raise != 0:
-		f.Remade.Last, f.Remade.First, err = offline.RaiseRevision(c.Dir, c.Errand.Raise, Leap, c.Errand.Least)
+		f.Remade.Last, f.Remade.First, err = offline.RaiseRevision(c.Dir, c.Errand.Raise, Leap, c.Errand.Least,
+			c.Errand.Leftovers)
 	case c.Errand.Convert != nil:
 		err = adopt.Convert(adopt.Source(*c.Errand.Convert), c.Dir)
 	case c.Errand.Defragment:

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+
+	"muster/bootstrap/etcd/internal/offline"
 )
 
 // Remaking holds the arguments of [Subprocess.Remake].
@@ -22,6 +24,19 @@ type Remaking struct {
 	Applications []string
 	// Revoked names those that were revoked after the snapshot. Their users and roles are removed.
 	Revoked []string
+	// The keys below DropPrefixes are dropped, except for KeepKeys.
+	DropPrefixes, KeepKeys []string
+	// KeepRolloutLock says that the rollout lock is not left over, but halts a change that may have killed a board.
+	KeepRolloutLock bool
+}
+
+// leftovers leaves the holder's lease of the restart lock, which expires, and means nothing without that lock.
+func (r Remaking) leftovers() offline.Leftovers {
+	l := offline.Leftovers{Leases: []int64{int64(lockLease)}, Prefixes: r.DropPrefixes, Keep: r.KeepKeys}
+	if !r.KeepRolloutLock {
+		l.Leases = append(l.Leases, int64(rolloutLease))
+	}
+	return l
 }
 
 // Leap is the distance between the first revisions of two generations. Lost writes had higher revisions than the
@@ -34,10 +49,10 @@ const Leap = 1_000_000_000_000
 // server that listens only on loopback applies the rest of the log. Some of the last entries may never have been
 // acknowledged. They are kept too, because no client has had an answer for them.
 //
-// Leases, users and roles are kept. With TLS, access control is on unless the owner has turned it off. Revisions begin
-// at the next multiple of [Leap], and history before that counts as compacted. Alarms are dropped, and a loose file is
-// defragmented. A snapshot has no log, and is taken as it is. Remake returns the new revision. After an error Dir is
-// incomplete and must be removed.
+// The applications' leases, users and roles are kept. With TLS, access control is on unless the owner has turned it off.
+// Revisions begin at the next multiple of [Leap], and history before that counts as compacted. Alarms and Muster's own
+// locks are dropped, and a loose file is defragmented. A snapshot has no log, and is taken as it is. Remake returns the
+// new revision. After an error Dir is incomplete and must be removed.
 func (a Subprocess) Remake(ctx context.Context, r Remaking) (revision int64, err error) {
 	made, err := a.RemakeRevisions(ctx, r)
 	return made.First, err
@@ -81,7 +96,7 @@ func (a Subprocess) RemakeRevisions(ctx context.Context, r Remaking) (made Remad
 	if err := a.sameKeys(ctx, c, want); err != nil {
 		return made, err
 	}
-	raised, err := a.runJob(ctx, c, job{Raise: r.Generation, Least: r.Least})
+	raised, err := a.runJob(ctx, c, job{Raise: r.Generation, Least: r.Least, Leftovers: r.leftovers()})
 	raised.Remade.Applied = want.Revision
 	return raised.Remade, err
 }

@@ -8,8 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -248,5 +250,53 @@ func TestRemadeDataMayEndWithTheServersOwnEntry(t *testing.T) {
 	appendToLog(&pb.InternalRaftRequest{ClusterVersionSet: &membershippb.ClusterVersionSetRequest{Ver: "3.7.0"}})
 	if err := subprocess().sameKeys(soon(t), next, copied.Snapshot); err != nil {
 		t.Errorf("the database lacks only the server's own entry: %v", err)
+	}
+}
+
+func TestRemakeDropsLocksAndReports(t *testing.T) {
+	old := members(t, 1, TLSFiles{})[0]
+	children, _ := spawnAll(t, []Config{old})
+	c := dial(t, old)
+	_, errRollout := c.TakeRolloutLock(soon(t), 7)
+	_, errRestart := c.TakeRestartLock(soon(t), "a1", RestartLockTTL)
+	if err := errors.Join(errRollout, errRestart); err != nil {
+		t.Fatal(err)
+	}
+	put := func(key string) clientv3.Op { return clientv3.OpPut(key, "value") }
+	writes := []clientv3.Op{put("app"), put("reports/gone"), clientv3.OpDelete("reports/gone"), put("reports/here"),
+		put("reports/gone"), put("reports/gone")}
+	mustDo(t, c.c, writes...)
+	path, _ := saved(t, c)
+	kill(t, children[0])
+
+	for name, tt := range map[string]struct {
+		Remaking
+		holder uint32
+	}{
+		"a snapshot":       {Remaking{Snapshot: path}, 0},
+		"a member's data":  {Remaking{From: old.Dir}, 0},
+		"a halted rollout": {Remaking{From: old.Dir, KeepRolloutLock: true}, 7},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := tt.Remaking
+			r.Generation, r.Server = 2, members(t, 1, TLSFiles{})[0]
+			r.DropPrefixes, r.KeepKeys = []string{"reports/"}, []string{"reports/here"}
+			// Lost writes are those after Last, so dropping must not move it.
+			if made, err := subprocess().RemakeRevisions(soon(t), r); err != nil || made.Last != int64(1+len(writes)) {
+				t.Fatalf("%+v, %v", made, err)
+			}
+			spawnAll(t, []Config{restarted(r.Server)})
+			c := dial(t, r.Server)
+			if holder, err := c.RolloutHolder(soon(t)); holder != tt.holder || err != nil {
+				t.Errorf("the rollout lock is held by %d, want %d: %v", holder, tt.holder, err)
+			}
+			if _, err := c.TakeRestartLock(soon(t), "b2", RestartLockTTL); err != nil {
+				t.Errorf("the restart lock: %v", err)
+			}
+			_, entries, err := c.ReadPrefixes(soon(t), "app", "reports/")
+			if keys := slices.Sorted(maps.Keys(entries)); err != nil || !slices.Equal(keys, []string{"app", "reports/here"}) {
+				t.Errorf("the keys are %q: %v", keys, err)
+			}
+		})
 	}
 }

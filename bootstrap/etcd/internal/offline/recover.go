@@ -168,8 +168,8 @@ func AppendTail(dir string, tail [][]byte) (err error) {
 
 // RaiseRevision bumps the revision into a generation's range and marks all history as compacted. etcdutl v3.7.5 does
 // the same (snapshot/v3_snapshot.go, modifyLatestRevision), but too early: before the rest of the log is applied.
-// Generations are leap revisions apart. It returns the last old revision and the first new one.
-func RaiseRevision(dir string, generation uint64, leap, least int64) (last, first int64, err error) {
+// Generations are leap revisions apart. It drops the leftovers, and returns the last old revision and the first new one.
+func RaiseRevision(dir string, generation uint64, leap, least int64, leftovers Leftovers) (last, first int64, err error) {
 	err = datafile.Update(datadir.ToBackendFileName(dir), func(tx *bolt.Tx) error {
 		keys, meta, alarms := tx.Bucket(schema.Key.Name()), tx.Bucket(schema.Meta.Name()),
 			tx.Bucket(schema.Alarm.Name())
@@ -180,7 +180,8 @@ func RaiseRevision(dir string, generation uint64, leap, least int64) (last, firs
 		newest := newestRevision(keys, meta)
 		last, first = newest, max(newest%leap, least)+max(int64(generation-1), newest/leap+1)*leap
 		at := mvcc.RevToBytes(mvcc.Revision{Main: first}, mvcc.NewRevBytes())
-		err := errors.Join(keys.Put(at, []byte{}), meta.Put(schema.ScheduledCompactKeyName, at), dropManifest(tx))
+		err := errors.Join(leftovers.drop(tx), keys.Put(at, []byte{}), meta.Put(schema.ScheduledCompactKeyName, at),
+			dropManifest(tx))
 		return errors.Join(err, alarms.ForEach(func(k, _ []byte) error { return alarms.Delete(k) }))
 	})
 	return last, first, err
