@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	readyPoll = 5 * time.Millisecond
+	readyPoll   = 5 * time.Millisecond
+	connectTime = 20 * time.Second
 	// quietTime is how long a login may take before ssh's messages are shown. They may ask to touch a security key, or
 	// to open a URL.
 	quietTime = 2 * time.Second
@@ -42,18 +43,19 @@ type master struct {
 	settled chan struct{} // is closed when the login has succeeded or failed
 	failure error         // of the login
 	ended   chan struct{} // is closed when no process or file is left
-	endedAt time.Time
+	record  attempt       // is set by then
 }
 
 func masterArguments(host, socket string, to target, mayAsk bool) []string {
 	args := []string{"-N", "-T", "-S", socket}
 	options := []string{"ControlMaster=yes", "ControlPersist=no", "RemoteCommand=none", "ClearAllForwardings=yes",
-		"LogLevel=INFO", "ConnectTimeout=20", "ServerAliveInterval=5", "ServerAliveCountMax=4"}
+		"LogLevel=INFO", fmt.Sprint("ConnectTimeout=", connectTime.Seconds()), "ServerAliveInterval=5",
+		"ServerAliveCountMax=4"}
 	if to.forks { // older versions do not have this option
 		options = append(options, "ForkAfterAuthentication=no")
 	}
 	if !mayAsk {
-		options = append(options, "BatchMode=yes")
+		options = append(options, "BatchMode=yes", "ConnectionAttempts=1") // ssh's own attempts would not back off
 	}
 	for _, option := range options {
 		args = append(args, "-o", option)
@@ -83,11 +85,12 @@ func startMaster(c Config, to target, mayAsk bool) *master {
 	go func() {
 		defer close(m.ended)
 		defer stop()
+		began := time.Now()
 		if err := m.run(stopped, c, to, mayAsk); err != nil {
 			m.failure = err
 			close(m.settled)
 		}
-		m.endedAt = time.Now()
+		m.record = attempt{began, time.Now(), m.failure}
 	}()
 	return m
 }

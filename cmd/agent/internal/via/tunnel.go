@@ -8,17 +8,9 @@ package via
 
 import (
 	"context"
-	"errors"
 	"net"
 	"sync"
 	"time"
-)
-
-const (
-	// retryPause is the least time between two logins.
-	retryPause = 2 * time.Second
-	// refusedPause is longer, because many hosts ban an address after a few refused logins.
-	refusedPause = 5 * time.Minute
 )
 
 // Config describes a tunnel.
@@ -37,7 +29,8 @@ type Tunnel struct {
 	target func() target // of the host
 
 	mu     sync.Mutex
-	master *master // of the last login; nil: none was needed yet
+	master *master       // of the last login; nil: none was needed yet
+	pause  time.Duration // of that login: see attempt.next
 	closed bool
 }
 
@@ -88,7 +81,7 @@ func (t *Tunnel) current() (*master, error) {
 	if t.closed {
 		return nil, net.ErrClosed
 	}
-	if !first && !t.master.replaceable() {
+	if !first && !t.takeTurn() {
 		return t.master, nil
 	}
 	if first && t.config.Starts != nil {
@@ -98,17 +91,19 @@ func (t *Tunnel) current() (*master, error) {
 	return t.master, nil
 }
 
-// replaceable reports whether ssh has ended, and the next login is due.
-func (m *master) replaceable() bool {
+// takeTurn reports whether ssh has ended, and the next login is due. The caller then has to start it.
+func (t *Tunnel) takeTurn() bool {
 	select {
-	case <-m.ended:
+	case <-t.master.ended:
 	default:
 		return false
 	}
-	if errors.Is(m.failure, ErrLogin) {
-		return time.Since(m.endedAt) > refusedPause
+	due, pause := t.master.record.next(t.pause)
+	if time.Now().Before(due) {
+		return false
 	}
-	return m.failure == nil || time.Since(m.endedAt) > retryPause
+	t.pause = pause
+	return true
 }
 
 // Close ends ssh, and with it all connections. t may be nil.
