@@ -23,19 +23,9 @@ func ownPage(listen netip.AddrPort) netip.AddrPort {
 	return page.DefaultListen
 }
 
-// hostSources find the ssh host itself, in case it is a board. Its name is often that of the site's router, and the
-// gossip port is not open on loopback. So the dashboard, which is, has to tell the board's address.
-func (f *Fleet) hostSources() (all []source) {
-	if name := f.tunnel.HostName(); name != "" {
-		all = append(all, addresses(place{Host: name, Port: f.profile.Discovery.GossipPort}))
-	}
-	if f.profile.Page.IsValid() {
-		all = append(all, f.addressOfHost)
-	}
-	return all
-}
-
-// addressOfHost need not trust the answer, because TLS decides whether the address belongs to a board of the fleet.
+// addressOfHost finds the ssh host itself, in case it is a board. Its name is often that of the site's router, and the
+// gossip port is not open on loopback. So the dashboard, which is, has to tell the board's address. The answer need not
+// be trusted, because TLS decides whether the address belongs to a board of the fleet.
 func (f *Fleet) addressOfHost(ctx context.Context) ([]place, error) {
 	ctx, cancel := context.WithTimeout(ctx, f.Allow(lookupTime))
 	defer cancel()

@@ -89,6 +89,13 @@ func TestFindsBoardsBehindTheSSHHost(t *testing.T) {
 	}
 }
 
+func TestTriesTheNameOfTheSSHHostLast(t *testing.T) {
+	viatest.Start(t)
+	l := newLab(t)
+	l.start("one", "127.0.0.1")
+	l.mustReach(l.through("inner", ""), "one", "through inner")
+}
+
 func TestTriesASuggestedAddress(t *testing.T) {
 	viatest.Start(t)
 	l := newLab(t)
@@ -138,5 +145,43 @@ func TestWatchNoticesADeadBoard(t *testing.T) {
 				t.Errorf("%s: %v, want %v", c.name, err, c.want)
 			}
 		})
+	}
+}
+
+// None of these boards' names can be resolved.
+func TestFindsANamedBoardWithoutANameServer(t *testing.T) {
+	viatest.Start(t)
+	l := newLab(t)
+	l.start("one", "127.0.35.1")
+	l.start("two", "127.0.35.2")
+	l.mustReach(l.through("site", "127.0.35.1"), "one", "through site")
+	l.mustReach(l.through("", "two"), "two", "through site")
+
+	l.start("two", "127.0.35.3")
+	l.start("three", "127.0.35.2")
+	for _, name := range []string{"two", "three"} {
+		f := l.through("", name+".local")
+		l.mustReach(f, name, "through site")
+		if board, _, err := f.Named(t.Context()); board.Name != name {
+			t.Errorf("%s is taken for %q: %v", name, board.Name, err)
+		}
+	}
+}
+
+func TestSendsANameThatTheFleetDoesNotHave(t *testing.T) {
+	viatest.Start(t)
+	l := newLab(t)
+	l.start("one", "127.0.35.1")
+	l.mustReach(l.through("site", "127.0.35.1"), "one", "through site")
+	l.start("two", "127.0.0.1")
+	l.mustReach(l.through("", "localhost"), "two", "through site")
+}
+
+func TestListedAsPrefersABoardThatIsOnline(t *testing.T) {
+	lost, successor := control.Whereabouts{ID: "a", Name: "one"}, control.Whereabouts{ID: "b", Name: "one", Alive: true}
+	for _, boards := range [][]control.Whereabouts{{lost, successor}, {successor, lost}} {
+		if got := listedAs("ONE", boards); got != successor {
+			t.Errorf("%v of %v", got, boards)
+		}
 	}
 }

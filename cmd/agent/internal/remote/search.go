@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -61,19 +62,31 @@ func beacons(cluster string) source {
 	}
 }
 
-// fallbacks are the remembered addresses, the seeds, and mDNS or else the ssh host itself.
+// seeds are those of the profile, and the ssh host in case it is a board.
+func (f *Fleet) seeds() []profiles.Seed {
+	seeds := f.profile.Discovery.Seeds
+	if f.tunnel == nil || f.tunnel.HostName() == "" {
+		return seeds
+	}
+	return append(slices.Clip(seeds), profiles.Seed{Host: f.tunnel.HostName(), Port: f.profile.Discovery.GossipPort})
+}
+
+// fallbacks are the remembered addresses, the seeds that are not held back, and mDNS or else the ssh host itself.
 func (f *Fleet) fallbacks() []source {
 	var known []place
 	for _, b := range f.memory.Boards {
 		known = append(known, f.gossipPort(b.Address)...)
 	}
 	all := []source{addresses(known...), addresses(f.suggested...)}
-	for _, seed := range f.profile.Discovery.Seeds {
-		all = append(all, f.host(seed))
+	for _, seed := range f.seeds() {
+		if !f.heldBack(seed.Host) {
+			all = append(all, f.host(seed))
+		}
 	}
-	if f.tunnel != nil {
-		all = append(all, f.hostSources()...)
-	} else if f.profile.Discovery.MDNS {
+	switch {
+	case f.tunnel != nil && f.profile.Page.IsValid():
+		all = append(all, f.addressOfHost)
+	case f.tunnel == nil && f.profile.Discovery.MDNS:
 		all = append(all, beacons(f.profile.Cluster))
 	}
 	return all
@@ -95,26 +108,45 @@ func (f *Fleet) gossipPort(address string) []place {
 	return []place{{Host: ip.String(), Port: f.profile.Discovery.GossipPort}}
 }
 
+// outcome is the result of a search. Its contact is zero if no board has answered.
+type outcome struct {
+	contact
+	failed    []error // why the preferred board has not answered
+	otherErrs []error // why others have not
+}
+
 // search returns the preferred board, or else any other and why the preferred one failed.
 func (f *Fleet) search(ctx context.Context, preferred source) (c contact, failed []error, err error) {
 	if err := f.LogIn(ctx); err != nil {
 		return contact{}, nil, err
 	}
+	var o outcome
+	if !f.current.at.IsValid() && f.heldBack(f.config.Board.Host) {
+		o = f.searchByName(ctx, f.config.Board)
+	} else if o = f.race(ctx, preferred, f.fallbacks()...); !o.at.IsValid() {
+		byName := f.race(ctx, addresses(), addresses(f.names()...))
+		o.contact, o.otherErrs = byName.contact, append(o.otherErrs, byName.otherErrs...)
+	}
+	if !o.at.IsValid() {
+		return contact{}, nil, f.notFound(append(o.failed, o.otherErrs...))
+	}
+	return o.contact, o.failed, nil
+}
+
+// race gives the preferred board a head start, and waits for it even if another has answered.
+func (f *Fleet) race(ctx context.Context, preferred source, others ...source) outcome {
 	ctx, cancel := context.WithTimeout(ctx, f.Allow(searchTime))
 	defer cancel()
-	var other contact
-	var otherErrs []error
-	fallbacks := f.fallbacks()
-	fallBack := sync.OnceFunc(func() { other, otherErrs = f.first(ctx, nil, fallbacks...) })
+	var o outcome
+	fallBack := sync.OnceFunc(func() { o.contact, o.otherErrs = f.first(ctx, nil, others...) })
 	defer time.AfterFunc(headStart, fallBack).Stop()
-	if c, failed = f.first(ctx, nil, preferred); c.at.IsValid() {
-		return c, nil, nil
+	c, failed := f.first(ctx, nil, preferred)
+	if c.at.IsValid() {
+		return outcome{contact: c}
 	}
 	fallBack() // or waits for the timer's call
-	if !other.at.IsValid() {
-		return contact{}, nil, f.notFound(append(failed, otherErrs...))
-	}
-	return other, failed, nil
+	o.failed = failed
+	return o
 }
 
 // first returns the first board of the fleet that answers, or why none did. objection may be nil.

@@ -25,8 +25,9 @@ type Config struct {
 // Tunnel logs in when it is first needed, and again when it is needed after ssh has ended. Only the first login may ask
 // questions on the terminal.
 type Tunnel struct {
-	config Config
-	target func() target // of the host
+	config  Config
+	target  func() target // of the host
+	resting sync.Map      // host:port → the time.Time until which it is not sent: see nameRest
 
 	mu     sync.Mutex
 	master *master       // of the last login; nil: none was needed yet
@@ -56,6 +57,9 @@ func (t *Tunnel) Dial(ctx context.Context, hostPort string) (net.Conn, error) {
 	m, err := t.ready(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if host, _, _ := net.SplitHostPort(hostPort); IsName(host) {
+		return t.dialName(ctx, m, hostPort)
 	}
 	return m.dial(ctx, hostPort)
 }

@@ -268,3 +268,22 @@ func actAsCommand(t *testing.T, at string) {
 	fmt.Println(greeted(t.Context(), tunnel, at))
 	io.Copy(io.Discard, os.Stdin)
 }
+
+func TestANameRestsAfterATimeout(t *testing.T) {
+	viatest.Start(t)
+	tunnel, at := open(t, "site"), serve(t, greet)
+	name := strings.Replace(at, "127.0.0.1", "localhost", 1)
+	over, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	if _, err := tunnel.dialName(over, must(tunnel.ready(t.Context())), name); !errors.Is(err, context.DeadlineExceeded) {
+		t.Fatal(err)
+	}
+	if byName, byAddress := greeted(t.Context(), tunnel, name), greeted(t.Context(), tunnel, at); byName != errNameRests ||
+		byAddress != nil {
+		t.Errorf("by name: %v, by address: %v", byName, byAddress)
+	}
+	tunnel.resting.Store(name, time.Now())
+	if err := greeted(t.Context(), tunnel, name); err != nil {
+		t.Errorf("after the rest: %v", err)
+	}
+}
