@@ -83,7 +83,7 @@ func (o remoteOwner) leavesNothing() {
 func TestLaptop_Via(t *testing.T) {
 	o := newRemoteOwner(t, 3)
 	o.namesTheHost()
-	o.once("agent status $P", fleet.SSHHost)
+	o.once("rm -r cache; agent status $P", fleet.SSHHost)
 	o.usesEtcd()
 
 	t.Log("a watch misses nothing while ssh is down")

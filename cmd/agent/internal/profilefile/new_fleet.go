@@ -45,6 +45,9 @@ func Beside(profile, suffix string) string {
 	return profile + suffix
 }
 
+// ViaPath returns the path of the record that names the ssh host of a profile's fleet.
+func ViaPath(profile string) string { return Beside(profile, ".via") }
+
 // NewFleetPath returns the path of the record that lets the boards of a profile create a cluster.
 func NewFleetPath(profile string) string { return Beside(profile, ".bootstrap") }
 

@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -88,7 +89,7 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 		notes = io.Discard
 	}
 	c := remote.Config{Profile: profile, Changes: need.Changes, Bound: need.Bound, Stored: namesStored(cmd, args),
-		Source: storedSource(cmd, args),
+		Source: storedSource(cmd, args), ViaFile: viaFileOf(l.ProfileFlag.Text),
 		Notify: func(text string) { fmt.Fprintf(notes, "agent: %s\n", output.OneLine(text)) }}
 	if profilefile.AwaitsCluster(p.App) {
 		c.SawCluster = func() { profilefile.SawCluster(p.App) }
@@ -135,6 +136,14 @@ func (p *Program) chooseVia(c *remote.Config) error {
 	tmp, _ := p.Getenv("TMPDIR")
 	c.Via = via.Config{Host: host, Environ: p.Environ, TempDir: tmp}
 	return nil
+}
+
+// viaFileOf returns where the ssh host of a profile is remembered, or "" for a pipe.
+func viaFileOf(profile string) string {
+	if info, err := os.Stat(profile); err != nil || !info.Mode().IsRegular() || profile == cli.StandardStream {
+		return ""
+	}
+	return profilefile.ViaPath(profile)
 }
 
 // usePendingSecrets lets a command reach boards that already require the secret of an interrupted rotation or expulsion.

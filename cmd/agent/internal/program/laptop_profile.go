@@ -55,7 +55,7 @@ func (p *Program) atOtherSite(profilePath string, addresses []string) bool {
 		return false
 	}
 	fleet, err := remote.Open(remote.Config{Profile: profile, CacheDir: filepath.Join(cache, "muster"),
-		Notify: func(string) {}})
+		ViaFile: viaFileOf(profilePath), Notify: func(string) {}})
 	return err == nil && cmp.Or(p.ViaVariable(), fleet.Via(), remote.NoVia) != remote.NoVia &&
 		slices.ContainsFunc(addresses, fleet.Remembers)
 }

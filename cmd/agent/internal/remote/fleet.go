@@ -30,6 +30,8 @@ type Config struct {
 	CacheDir string        // where addresses are remembered; "": nowhere
 	// Via has the ssh host through which the fleet is reached. That may be [NoVia], or "" for the remembered one.
 	Via via.Config
+	// ViaFile is where that host is remembered, beside the profile; "": the profile is not a file.
+	ViaFile string
 	// AnnounceVia is called before the first login to an ssh host. It may be nil.
 	AnnounceVia func(host string)
 	// CallerCacheDir is the CacheDir of the user who called sudo, or "". It is only read.
@@ -103,10 +105,10 @@ func (f *Fleet) AddSecret(secret profiles.Secret) error {
 	f.secrets.Store(new(append([]*tls.Config{config}, *f.secrets.Load()...)))
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.storeRoute(f.current.at.IsValid())
 	if f.config.CacheDir == "" {
 		return nil
 	}
-	f.storeRoute(f.current.at.IsValid())
 	file := filepath.Join(f.config.CacheDir, p.Cluster+"-"+p.SecretName()+".json")
 	if f.files = append(f.files, file); f.target.ID != "" {
 		f.memory.Keys = f.memory.Keys.without(f.lost)

@@ -31,6 +31,7 @@ type lab struct {
 	profile   *profiles.Profile
 	authority atomic.Pointer[profiles.Authority]
 	cache     string
+	viaFile   string
 	notes     []string
 
 	mu         sync.Mutex
@@ -57,8 +58,8 @@ func must[T any](v T, err error) T {
 }
 
 func newLab(t *testing.T) *lab {
-	l := &lab{t: t, cache: t.TempDir(), boards: map[string]net.Listener{},
-		cards: map[string]string{}, poses: map[string]string{},
+	l := &lab{t: t, cache: t.TempDir(), viaFile: filepath.Join(t.TempDir(), "lab.yaml.via"),
+		boards: map[string]net.Listener{}, cards: map[string]string{}, poses: map[string]string{},
 		profile: &profiles.Profile{Cluster: "lab", Secret: must(profiles.NewSecret(rand.Reader))}}
 	l.authority.Store(must(l.profile.Authority()))
 	return l

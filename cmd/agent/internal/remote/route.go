@@ -3,15 +3,13 @@ package remote
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
-	"path/filepath"
 	"time"
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/via"
-	"muster/internal/durable"
-	"muster/internal/wholefile"
 	"muster/profiles"
 )
 
@@ -72,7 +70,11 @@ func (f *Fleet) Allow(local time.Duration) time.Duration {
 func (f *Fleet) chooseRoute() {
 	c := f.config.Via
 	if c.Host == "" {
-		c.Host = f.RememberedVia()
+		var err error
+		if c.Host, err = f.rememberedVia(); err != nil {
+			f.config.Notify(fmt.Sprintf("warning: cannot read the fleet's ssh host, so this command looks for the boards "+
+				"on this network. Add --via HOST or --via none once: %v", err))
+		}
 	}
 	if c.Host == "" || c.Host == NoVia {
 		return
@@ -101,45 +103,3 @@ func (f *Fleet) LogIn(ctx context.Context) error {
 type routeError struct{ error }
 
 func (e routeError) Unwrap() []error { return []error{control.ErrNoAgent, e.error} }
-
-// viaFile is separate from [memory], so that a command that has run for days does not bring back a forgotten host.
-type viaFile struct {
-	Host string `json:"host"`
-}
-
-func (f *Fleet) viaPath(dir, secret string) string {
-	return filepath.Join(dir, f.profile.Cluster+"-"+secret+"-via.json")
-}
-
-// RememberedVia returns the ssh host that a command without --via would use, or "".
-func (f *Fleet) RememberedVia() string {
-	for _, dir := range []string{f.config.CacheDir, f.config.CallerCacheDir} {
-		var stored viaFile
-		if dir != "" && wholefile.ReadSealed(f.viaPath(dir, f.profile.SecretName()), &stored) == nil &&
-			via.ValidHost(stored.Host) {
-			return stored.Host
-		}
-	}
-	return ""
-}
-
-// storeRoute remembers the ssh host under each secret once a board has answered through it, or forgets it. A machine
-// without a writable cache directory remembers nothing.
-func (f *Fleet) storeRoute(answered bool) {
-	if f.config.CacheDir == "" {
-		return
-	}
-	for _, config := range *f.secrets.Load() {
-		path := f.viaPath(f.config.CacheDir, config.NextProtos[0])
-		var stored viaFile
-		switch {
-		case f.config.Via.Host == NoVia:
-			if wholefile.Exists(path) && durable.Remove(path) != nil {
-				f.config.Notify("warning: cannot forget the ssh host. Delete " + path)
-			}
-		case f.tunnel == nil, !answered, wholefile.ReadSealed(path, &stored) == nil && stored.Host == f.Via():
-		case durable.MkdirAll(f.config.CacheDir, 0o700) == nil:
-			_ = wholefile.WriteSealed(wholefile.Private(), path, viaFile{f.Via()})
-		}
-	}
-}

@@ -24,7 +24,8 @@ import (
 
 // through is a new run of a command with --via.
 func (l *lab) through(host, board string) *Fleet {
-	f := must(Open(Config{Profile: l.profile, CacheDir: l.cache, Via: via.Config{Host: host, Environ: os.Environ()},
+	f := must(Open(Config{Profile: l.profile, CacheDir: l.cache, ViaFile: l.viaFile,
+		Via:         via.Config{Host: host, Environ: os.Environ()},
 		Board:       profiles.Seed{Host: board, Port: l.profile.Discovery.GossipPort},
 		AnnounceVia: func(host string) { l.notes = append(l.notes, "through "+host) }, Notify: func(string) {}}))
 	l.t.Cleanup(f.Close)
@@ -62,6 +63,56 @@ func TestRemembersTheSSHHostOfEachFleet(t *testing.T) {
 	l.profile = old
 	l.mustReach(l.through(NoVia, ""), "one", "")
 	l.mustReach(l.through("", ""), "one", "")
+}
+
+func TestTheSSHHostOutlastsTheCache(t *testing.T) {
+	viatest.Start(t)
+	l := newLab(t)
+	l.start("one", "127.0.35.1")
+	beside, next := l.viaFile, must(profiles.NewSecret(rand.Reader))
+	l.viaFile = "" // 0.6.0 had only the cache
+	l.mustReach(l.through("site", "127.0.35.1"), "one", "through site")
+	l.viaFile = beside
+	f := l.through("", "")
+	l.mustReach(f, "one", "through site")
+
+	l.cache = t.TempDir()
+	l.mustReach(l.through("", "127.0.35.1"), "one", "through site")
+	if err := f.AddSecret(next); err != nil {
+		t.Fatal(err)
+	}
+	l.cache, l.profile = "", l.profile.With(next)
+	if host := l.through("", "").Via(); host != "site" {
+		t.Errorf("after a rotation, the host is %q", host)
+	}
+	if l.through(NoVia, ""); l.through("", "").Via() != "" {
+		t.Error("the host is not forgotten")
+	}
+}
+
+func TestWarnsIfTheSSHHostCannotBeKeptOrRead(t *testing.T) {
+	viatest.Start(t)
+	l := newLab(t)
+	l.start("one", "127.0.35.1")
+	open := func(host string) *Fleet {
+		l.notes = nil
+		f := must(Open(Config{Profile: l.profile, CacheDir: l.cache, ViaFile: l.viaFile,
+			Via:    via.Config{Host: host, Environ: os.Environ()},
+			Notify: func(text string) { l.notes = append(l.notes, text) }}))
+		t.Cleanup(f.Close)
+		f.Suggest("127.0.35.1")
+		return f
+	}
+	if err := os.WriteFile(l.viaFile, []byte("site"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	l.mustReach(open(""), "one", "cannot read the fleet's ssh host")
+	l.mustReach(open("site"), "one", "")
+	l.mustReach(open(""), "one", "")
+
+	l.cache, l.viaFile = t.TempDir(), l.viaFile+"/missing"
+	l.mustReach(open("site"), "one", "only in the cache")
+	l.mustReach(open("site"), "one", "")
 }
 
 func TestFindsBoardsBehindTheSSHHost(t *testing.T) {

@@ -42,6 +42,10 @@ the signing key that lets you upgrade and reboot the boards from this computer.
 The other commands find both files by themselves. A signing key that you already
 have is used again, and no file is ever overwritten.
 
+Keep a copy of each file that the command names. Besides those two, that is the
+file beside the profile which records --application. Without it, the boards of a
+rebuilt fleet would not set the application up.
+
 A cluster cannot be renamed, so the command refuses a name that a fleet on this
 network already has. Boards that still have their image's default host name are
 named after the cluster, such as lab-3fa9c1. Use --hostname "" to prevent that.
@@ -236,9 +240,14 @@ func (g *Group) initSummary(o initOptions, path string, p *profiles.Profile, isN
 		fmt.Sprintf("Created the profile %s (cluster %s, %s, %s)", quote.Text(path), p.Cluster,
 			output.Count(p.Boards, "board"), output.Count(p.Voters, "voter")),
 		keyLine,
-		"Keep a private copy of both files somewhere else. They give full access to the fleet.",
-		"",
 	}
+	files := "both files"
+	if o.application != "" {
+		files = "all three files"
+		lines = append(lines, fmt.Sprintf("Created %s, which makes new boards set up %s",
+			quote.Text(provision.ApplicationPath(path)), o.application))
+	}
+	lines = append(lines, "Keep a private copy of "+files+" somewhere else. They give full access to the fleet.", "")
 	if !samePath(path, g.defaultProfilePath()) {
 		absolute, _ := filepath.Abs(path) // the file has just been written there
 		lines = append(lines, "This is not your default profile, so select it in each new terminal:",

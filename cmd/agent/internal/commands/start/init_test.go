@@ -109,7 +109,10 @@ func TestInitForAnApplication(t *testing.T) {
 	if !slices.Equal(pg.Rollout.Checks, []string{"http://127.0.0.1:8008/read-only?lag=100MB"}) {
 		t.Errorf("PostgreSQL's checks: %v", pg.Rollout.Checks)
 	}
-	kube, _ := mustInit(t, "--application k3s --out kube.yaml", "kube.yaml")
+	kube, said := mustInit(t, "--application k3s --out kube.yaml", "kube.yaml")
+	if !strings.Contains(said, "kube.yaml.application") || !strings.Contains(said, "copy of all three files") {
+		t.Errorf("the user is not told to keep the choice of application:\n%s", said)
+	}
 	if kube.Discovery.GossipPort != 7947 || len(kube.Rollout.Checks) != 0 {
 		t.Errorf("k3s: port %d, checks %v", kube.Discovery.GossipPort, kube.Rollout.Checks)
 	}
