@@ -138,9 +138,14 @@ func (s *service) observeOthers(ctx context.Context, f *decision.Facts) {
 	if s.last.AskPositions && f.Fleet != nil {
 		f.Positions = askPositions(ctx, f.Fleet.Boards, f.Keys.Value(decision.IdentifierKey))
 	}
-	primary, err := url.Parse(f.Keys.Member(f.Keys.Leader()).URL)
-	if s.last.AskSource && err == nil && plainHost.MatchString(primary.Host) {
-		f.Source, _ = askSource(ctx, f.Config, primary.Hostname(), primary.Port()) // PostgreSQL logs the same error
+	address, err := url.Parse(f.Keys.Member(f.Keys.Leader()).URL)
+	if !s.last.AskSource || err != nil || !plainHost.MatchString(address.Host) {
+		return
+	}
+	// PostgreSQL logs the same errors. A source counts only if a replica could log in to it too.
+	p := primary{f.Config, address.Hostname(), address.Port()}
+	if f.Lineage, err = p.lineage(ctx); err == nil {
+		f.Source, _ = p.source(ctx)
 	}
 }
 

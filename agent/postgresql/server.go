@@ -146,30 +146,70 @@ func (s *server) endSessions(ctx context.Context) error {
 	return err
 }
 
-// askSource logs in to the primary as both roles. It fails if a replica could not log in either.
-func askSource(ctx context.Context, c decision.Config, host, port string) (*decision.Source, error) {
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
-	defer cancel()
-	settings := fmt.Sprintf("host=%s port=%s ", host, port)
-	if c.Verifies {
+// primary is another board's PostgreSQL, which holds the primary's lock.
+type primary struct {
+	config     decision.Config
+	host, port string
+}
+
+func (p primary) connect(ctx context.Context, login, password string) (*pgconn.PgConn, error) {
+	settings := fmt.Sprintf("host=%s port=%s ", p.host, p.port)
+	if p.config.Verifies {
 		settings += "sslmode=require channel_binding=require "
 	}
-	ask := func(login, password, statement string) (string, error) {
-		conn, err := connect(ctx, settings+login, password)
-		if err != nil {
-			return "", err
-		}
-		defer conn.Close(ctx)
-		return query(ctx, conn, statement)
-	}
-	if _, err := ask("user=replicator replication=true", c.Passwords.Replicator, "IDENTIFY_SYSTEM"); err != nil {
+	return connect(ctx, settings+login, password)
+}
+
+// lineage logs in as a replica does. A primary with a full disk, or with another password for postgres, still allows that.
+func (p primary) lineage(ctx context.Context) (*decision.Lineage, error) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	conn, err := p.connect(ctx, "user=replicator replication=true", p.config.Passwords.Replicator)
+	if err != nil {
 		return nil, err
 	}
-	text, err := ask("user=postgres", c.Passwords.Superuser, `SELECT json_build_object(
+	defer conn.Close(ctx)
+	if conn.ParameterStatus("in_hot_standby") == "on" {
+		return nil, errors.New("the primary has not been promoted yet, so its history lacks the last line")
+	}
+	identifier, timeline, err := queryPair(ctx, conn, "IDENTIFY_SYSTEM")
+	if err != nil {
+		return nil, err
+	}
+	history := ""
+	if timeline != "1" { // the first timeline has none
+		if _, history, err = queryPair(ctx, conn, "TIMELINE_HISTORY "+timeline); err != nil {
+			return nil, err
+		}
+	}
+	return &decision.Lineage{Identifier: identifier, History: decision.History(history)}, nil
+}
+
+// queryPair returns the first two values of a replication command's only row.
+func queryPair(ctx context.Context, conn *pgconn.PgConn, command string) (first, second string, err error) {
+	results, err := conn.Exec(ctx, command).ReadAll()
+	if err != nil {
+		return "", "", err
+	}
+	if len(results) != 1 || len(results[0].Rows) != 1 || len(results[0].Rows[0]) < 2 {
+		return "", "", errors.New("unexpected answer to " + command)
+	}
+	row := results[0].Rows[0]
+	return string(row[0]), string(row[1]), nil
+}
+
+// source logs in as pg_rewind does.
+func (p primary) source(ctx context.Context) (*decision.Source, error) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	conn, err := p.connect(ctx, "user=postgres", p.config.Passwords.Superuser)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close(ctx)
+	text, err := query(ctx, conn, `SELECT json_build_object(
 		'identifier', (pg_control_system()).system_identifier::text,
 		'size', (SELECT sum(pg_database_size(oid)) FROM pg_database),
-		'history', CASE WHEN NOT pg_is_in_recovery() THEN
-			pg_read_file('pg_wal/' || left(pg_walfile_name(pg_current_wal_lsn()), 8) || '.history', 0, 1 << 20, true) END,
 		'refusing', current_setting('muster.refusing', true) = 'on',
 		'writable', current_setting('transaction_read_only') = 'off')`)
 	if err != nil {

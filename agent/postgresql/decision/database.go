@@ -72,8 +72,8 @@ func (p *pass) followSource() (disconnected bool) {
 	}
 	p.memory.stalled = since{}
 	p.memory.replacing = false
-	p.memory.forked = false
-	p.memory.streaming = since{} // so that the new primary is asked for its history
+	p.memory.compared, p.memory.forked = false, false
+	p.memory.streaming = since{}
 	return now.from != before.from || now.to == "" || now.to != p.Patroni.FetchesFrom
 }
 
@@ -138,10 +138,12 @@ func (p *pass) awaitPrimary(d Directory) {
 		d.Time = cmp.Or(p.Server.Time, d.Time)
 	}
 	p.plan.Report.Position = d.Position
-	switch rivals := p.otherPrimaries(); {
+	switch rivals, known := p.otherPrimaries(); {
 	case !p.isOwnersChoice():
 		p.plan.note = "there is no primary. This board has the database " + extent(d) +
 			`. If the primary will not return, see "If the primary is lost" in ` + manual
+	case !known:
+		p.plan.note = "cannot become the primary until its agent reports that no other board is still a primary"
 	case len(rivals) > 0:
 		p.plan.note = "cannot become the primary, because " + rivals[0].Name + " is still a primary"
 	case d.Path == p.Old.Path:
@@ -157,11 +159,11 @@ func (p *pass) awaitPrimary(d Directory) {
 	}
 }
 
-func (f Facts) otherPrimaries() []Board {
-	if f.Fleet == nil {
-		return nil
+func (f Facts) otherPrimaries() (_ []Board, known bool) {
+	if f.Fleet == nil || !f.Fleet.Informed {
+		return nil, false
 	}
-	return f.Fleet.primariesBeside(f.Fleet.Self)
+	return f.Fleet.primariesBeside(f.Fleet.Self), true
 }
 
 // extent says how far a database has got. The WAL position is decimal, so that the owner can compare it.

@@ -87,6 +87,7 @@ type Memory struct {
 	streaming   since
 	tool        since
 	askedSource bool
+	compared    bool // the database's history with that of the present primary
 	forked      bool // the database has gone through a promotion that the primary has not
 	replacing   bool // Patroni is being stopped, so that the database can be copied again
 	positions   since

@@ -29,7 +29,8 @@ type Facts struct {
 	WriteError string
 	LastError  string // from the log of Patroni and PostgreSQL; read only while something is wrong
 
-	// These two are gathered only if the last plan has asked for them.
+	// These are gathered only if the last plan has asked for them.
+	Lineage   *Lineage
 	Source    *Source
 	Positions map[string]Position // by board ID, for those whose Patroni runs a replica
 }
@@ -103,13 +104,19 @@ type Replica struct {
 	Synchronous bool   `json:"synchronous"`
 }
 
+// Lineage says which database the primary runs, and through which promotions that has gone. It is known whenever this
+// board could stream, even if the primary refuses all other connections.
+type Lineage struct {
+	Identifier string
+	History    History
+}
+
 // Source is what the primary has told this board, after proving that it knows the passwords.
 type Source struct {
-	Identifier string  `json:"identifier"`
-	Size       int64   `json:"size"` // of all databases, in bytes
-	History    History `json:"history"`
-	Writable   bool    `json:"writable"`
-	Refusing   bool    `json:"refusing"` // it is not writable only because a disk is nearly full
+	Identifier string `json:"identifier"`
+	Size       int64  `json:"size"` // of all databases, in bytes
+	Writable   bool   `json:"writable"`
+	Refusing   bool   `json:"refusing"` // it is not writable only because a disk is nearly full
 }
 
 func (f Facts) isPrimary() bool {

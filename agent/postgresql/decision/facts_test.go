@@ -26,6 +26,7 @@ func healthyReplica() Facts {
 		Disk:    Disk{Size: 32 << 30, Free: 20 << 30, Reserved: true},
 		Patroni: Processes{Patroni: true, PostgreSQL: true},
 		Server:  &Server{Identifier: "1", Replica: true, Streaming: true, Position: Position{1, 500}, Time: "Friday"},
+		Lineage: &Lineage{Identifier: "1"},
 		Source:  &Source{Identifier: "1", Size: 500 << 20, Writable: true},
 		Fleet: &Fleet{Self: "a", Informed: true, Expected: 3, Boards: []Board{
 			{ID: "a", Name: "me", Address: "10.0.0.1", Online: true},

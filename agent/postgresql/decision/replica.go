@@ -22,8 +22,9 @@ const newCard = "set this board up on another SD card, and keep this card until 
 
 // tendReplica is for a board that has a database while another board is the primary.
 func (p *pass) tendReplica() {
-	if p.Source != nil {
-		p.memory.forked = p.Data.Identifier == p.Source.Identifier && p.Data.History.forksFrom(p.Source.History)
+	if p.Lineage != nil {
+		p.memory.compared = true
+		p.memory.forked = p.Data.Identifier == p.Lineage.Identifier && p.Data.History.forksFrom(p.Lineage.History)
 	}
 	if p.memory.forked && !p.Keys.paused() {
 		p.replaceFork()
@@ -36,6 +37,7 @@ func (p *pass) tendReplica() {
 		p.memory.stalled = since{}
 		p.memory.furthest = progress{}
 		p.memory.replacing = false
+		p.plan.AskSource = !p.memory.compared // a fork streams too
 		return
 	}
 	p.plan.AskSource = true

@@ -37,19 +37,20 @@ func TestForks(t *testing.T) {
 func TestAForkedReplicaNeverRuns(t *testing.T) {
 	forked := func(f *Facts) {
 		f.Data.History = promoted("", "a", "1\t0/3000000")
-		f.Source.History = promoted("", "b", "1\t0/3000000")
+		f.Lineage.History = promoted("", "b", "1\t0/3000000")
 	}
 	for name, c := range map[string]struct {
 		facts   change
 		patroni Control
 		move    Move
 	}{
-		"it streams":                    {all(), Stop, NoMove},
-		"it has stopped":                {atGate, Hold, SetAside},
-		"it has to wait for its copy":   {all(atGate, key(copyingKey, "you")), Stop, NoMove},
-		"it has no room for a copy":     {all(atGate, func(f *Facts) { f.Disk.Free = 1 << 30 }), Stop, NoMove},
-		"the owner has paused Patroni":  {key(settingsKey, `{"pause":true}`), Allow, NoMove},
-		"the owner may still choose it": {all(atGate, noLeader), Allow, NoMove},
+		"it streams":                        {all(), Stop, NoMove},
+		"the primary refuses the superuser": {func(f *Facts) { f.Source = nil }, Stop, NoMove},
+		"it has stopped":                    {atGate, Hold, SetAside},
+		"it has to wait for its copy":       {all(atGate, key(copyingKey, "you")), Stop, NoMove},
+		"it has no room for a copy":         {all(atGate, func(f *Facts) { f.Disk.Free = 1 << 30 }), Stop, NoMove},
+		"the owner has paused Patroni":      {key(settingsKey, `{"pause":true}`), Allow, NoMove},
+		"the owner may still choose it":     {all(atGate, noLeader), Allow, NoMove},
 	} {
 		if plan := after(factsWith(forked, c.facts), 3*time.Second); plan.Patroni != c.patroni || plan.Move != c.move {
 			t.Errorf("%s: Patroni: %d, move: %d", name, plan.Patroni, plan.Move)
@@ -58,12 +59,21 @@ func TestAForkedReplicaNeverRuns(t *testing.T) {
 
 	f := factsWith(forked, atGate, key(copyingKey, "you"))
 	unasked := f
-	unasked.Source = nil
+	unasked.Source, unasked.Lineage = nil, nil
 	var memory Memory
 	for pass, f := range []Facts{unasked, f, unasked} {
 		var plan Plan
 		if plan, memory = Decide(memory, f); plan.Patroni == Allow {
 			t.Errorf("Patroni may start in pass %d, in which the primary has answered: %t", pass, f.Source != nil)
 		}
+	}
+}
+
+func TestAReplicaAsksUntilItKnowsThePrimarysHistory(t *testing.T) {
+	if after(factsWith(), time.Minute).AskSource {
+		t.Error("a replica that has compared the histories keeps asking")
+	}
+	if !after(factsWith(func(f *Facts) { f.Source, f.Lineage = nil, nil }), time.Minute).AskSource {
+		t.Error("a replica that has never got an answer has stopped asking")
 	}
 }
