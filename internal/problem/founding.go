@@ -22,8 +22,8 @@ var (
 	// The commands are not quoted, so that no reader offers them as the next thing to run.
 	FleetUnseen = cause("found/fleet-unseen", "connect this board to the same network as the rest of its fleet, and "+
 		"check that those boards have power\n[last-resort] if the fleet has lost all its SD cards, rebuild the "+
-		"cluster from a backup with `agent recover --from FILE`. You can also name a folder of snapshots, such as a "+
-		"USB stick\n[if risky] only if this fleet is new and has never had a cluster, "+
+		"cluster from a backup with `agent recover --from FOLDER`. That can be a USB stick, or a single "+
+		"snapshot file\n[if risky] only if this fleet is new and has never had a cluster, "+
 		"repeat agent card or agent install with --bootstrap. Never do that for a fleet that is switched off or out "+
 		"of reach, because it would create a second cluster without your data")
 	FoundersOff  = cause("found/founders-off", "[power] power on enough other boards to form the cluster")

@@ -28,7 +28,7 @@ var _ = states([]Kind{
 		Remedy:  "raise `boards` in the profile, and run `agent join --profile FILE` with it on every board"},
 	{ID: "found/never", Grade: Fine, Brief: "no cluster found",
 		Meaning: "the profile only allows joining an existing cluster, and none was found",
-		Remedy:  "power on the rest of the fleet. If all its SD cards are lost, run `agent recover --from FILE`"},
+		Remedy:  "power on the rest of the fleet. If all its SD cards are lost, run `agent recover --from FOLDER`"},
 	{ID: "found/plan-knows-me-not", Grade: Fine, Brief: "waiting to join",
 		Meaning: "the board has no data, and the cluster has not responded to it",
 		Remedy:  "usually nothing. If the board is blocked, read the hint, because the cluster's data may be lost"},

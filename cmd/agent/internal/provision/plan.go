@@ -105,7 +105,7 @@ func decide(own *profiles.Profile, isNew, bootstrap bool, fleet Fleet) (*Plan, e
 func bootstrapRule(own *profiles.Profile, isNew, bootstrap bool, fleet Fleet) (may bool, why string) {
 	const onlyJoin = "New boards will only join the existing cluster, and never create one"
 	const withoutCluster = `If the fleet has lost all its SD cards, switch the new boards on and run ` +
-		`"agent recover --from FILE". Only to start with an empty cluster, add --bootstrap.`
+		`"agent recover --from FOLDER". Add --bootstrap only to start with an empty cluster, without your data.`
 	switch {
 	case bootstrap && fleet.HasCluster:
 		// Such boards would create a second, empty cluster if they started while the fleet is off.
@@ -122,6 +122,9 @@ func bootstrapRule(own *profiles.Profile, isNew, bootstrap bool, fleet Fleet) (m
 	}
 	return true, "This fleet is new, so its first boards will create the cluster."
 }
+
+// ExpectsCluster reports whether the fleet is known to have a cluster, or new boards may create one.
+func (p *Plan) ExpectsCluster() bool { return p.MayBootstrap || p.fleet.HasCluster }
 
 // ProfileText is the file for a new board. It contains the secret, even if this computer keeps that in another file.
 func (p *Plan) ProfileText() []byte { return p.Profile.Portable() }

@@ -124,10 +124,14 @@ func (in *installer) run(ctx context.Context) error {
 	if err := in.each(ctx, func(h *host) error { return in.startSetup(ctx, h) }); err != nil {
 		return err
 	}
-	if err := in.awaitRoles(ctx); err != nil {
+	err = in.awaitRoles(ctx, plan.ExpectsCluster())
+	if err != nil && !errors.Is(err, errNoCluster) {
 		return err
 	}
-	in.meetFleet(ctx)
+	in.meetFleet(ctx) // a recovery has to reach the boards too
+	if err != nil {
+		return in.explainRebuild()
+	}
 	return in.explainSetup()
 }
 

@@ -23,11 +23,17 @@ const (
 	statusEvery = time.Second
 	// statusLimit is how long a host that hangs can delay the end of the wait.
 	statusLimit = time.Minute
+	// discoveryTime is several rounds of a new board's search for its fleet, by seeds and by mDNS.
+	discoveryTime = 15 * time.Second
 )
 
-// awaitRoles asks the hosts over ssh, because this computer may not reach their ports.
-func (in *installer) awaitRoles(ctx context.Context) error {
-	deadline := time.Now().Add(in.Timeout)
+// errNoCluster says that the hosts wait for a cluster that no board has, and that none may create.
+var errNoCluster = errors.New("the hosts have not found a cluster")
+
+// awaitRoles asks the hosts over ssh, because this computer may not reach their ports. If a cluster is
+// expected, a host that does not find it has a fault. Otherwise the result may be errNoCluster.
+func (in *installer) awaitRoles(ctx context.Context, expected bool) error {
+	deadline, hopeful := time.Now().Add(in.Timeout), time.Now()
 	asking, cancel := context.WithDeadline(ctx, deadline.Add(statusLimit))
 	defer cancel()
 	for range poll.Every(ctx, statusEvery) {
@@ -39,6 +45,9 @@ func (in *installer) awaitRoles(ctx context.Context) error {
 		if slices.ContainsFunc(statuses, func(s *control.Status) bool { return s != nil && s.Cluster.Founded }) {
 			provision.SawCluster(in.App)
 		}
+		if expected || !noClusterCanAppear(statuses) {
+			hopeful = time.Now()
+		}
 		late := firstWithoutRole(statuses)
 		switch {
 		case err != nil:
@@ -46,11 +55,43 @@ func (in *installer) awaitRoles(ctx context.Context) error {
 		case late < 0:
 			return in.Println(fmt.Sprintf("%s in cluster %s, which has quorum.",
 				summary(len(in.hosts)), in.Laptop.Profile.Cluster))
+		case time.Since(hopeful) >= discoveryTime:
+			return errNoCluster
 		case time.Now().After(deadline):
 			return in.timedOut(in.hosts[late])
 		}
 	}
 	return ctx.Err()
+}
+
+// noClusterCanAppear reports whether the hosts, and all boards that they have met, can only join a cluster and have none.
+func noClusterCanAppear(statuses []*control.Status) bool {
+	onlyJoins := func(state string) bool { return state == string(bootstrap.FoundNever) }
+	for _, s := range statuses {
+		if s == nil || !onlyJoins(s.Board.State) || provision.FleetOf(*s, nil).HasCluster {
+			return false
+		}
+		if slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool {
+			return b.Alive && !b.Left && (b.State == nil || !onlyJoins(*b.State))
+		}) {
+			return false
+		}
+	}
+	return true
+}
+
+// explainRebuild is the end of an installation that has done all it can. A fleet that is switched off looks the same.
+func (in *installer) explainRebuild() error {
+	lines := []string{"Muster is installed, but no board of cluster " + in.Laptop.Profile.Cluster + " has its data. The " +
+		"hosts keep looking, and do not create an empty cluster."}
+	if in.Application != "" {
+		lines = append(lines, "The setup of "+in.Application+" continues once there is a cluster.")
+	}
+	rebuild := problem.Hint(`run "agent recover --from FOLDER" with the folder of your backups`)
+	return in.Println(strings.Join(append(lines,
+		"If the fleet has lost all its SD cards, "+in.Reader().Remedy(rebuild)+".",
+		"If its other boards are only switched off or on another network, connect them instead. The hosts then join by "+
+			"themselves."), "\n"))
 }
 
 func summary(hosts int) string {

@@ -25,3 +25,25 @@ func TestTimeoutOfAHostThatMayOnlyJoin(t *testing.T) {
 		t.Errorf("hint: %s", hint)
 	}
 }
+
+func TestNoClusterCanAppear(t *testing.T) {
+	never, founding := string(bootstrap.FoundNever), string(bootstrap.FoundWaiting)
+	host := func(state string, met ...control.BoardSeen) *control.Status {
+		return &control.Status{Board: control.Board{State: state}, Boards: met}
+	}
+	for name, c := range map[string]struct {
+		second *control.Status
+		want   bool
+	}{
+		"all only join":                    {host(never, control.BoardSeen{Alive: true, State: &never}), true},
+		"an agent does not answer":         {nil, false},
+		"a host may create it":             {host(founding), false},
+		"another board may":                {host(never, control.BoardSeen{Alive: true, State: &founding}), false},
+		"another board's state is unknown": {host(never, control.BoardSeen{Alive: true}), false},
+		"an offline board has the data":    {host(never, control.BoardSeen{ClusterID: new("77")}), false},
+	} {
+		if noClusterCanAppear([]*control.Status{host(never), c.second}) != c.want {
+			t.Errorf("%s: want %t", name, c.want)
+		}
+	}
+}

@@ -39,7 +39,7 @@ cloud-init would ignore.
 A card may create a cluster only if "agent init" made the profile on this
 computer, and no cluster has been seen since. Every other card only joins, and
 gets the running fleet's settings and version. After the loss of all cards,
-prepare new ones in the same way, and then run "agent recover --from FILE".
+prepare new ones in the same way, and then run "agent recover --from FOLDER".
 
 --name sets the board's host name, instead of the profile's pattern or a name in
 user-data. It is refused if another board of the fleet has that name.

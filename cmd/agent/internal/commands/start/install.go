@@ -31,6 +31,9 @@ computer and no cluster has been seen since, or with --bootstrap. Hosts that you
 add later get the fleet's current settings and version. If this computer reaches
 the fleet only through ssh, also name a host that already belongs to it.
 
+If the hosts may not create a cluster and do not find one, as in a rebuild, the
+command ends successfully, and names "agent recover" as the next step.
+
 With --via, or if an ssh host is remembered for the fleet, that is the jump host
 for every HOST. It may be one of them.
 

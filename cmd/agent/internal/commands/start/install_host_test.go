@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"muster/agent/control"
+	"muster/bootstrap"
 	"muster/cmd/agent/internal/agenttest"
 	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
@@ -250,4 +252,13 @@ func TestInstallExplainsAKeyFromAnotherSite(t *testing.T) {
 printf '%s\r\n' 'Offending ED25519 key in /home/me/.ssh/known_hosts:4' \
 	'Host key for 192.168.1.11 has changed and you have requested strict checking.' 'Host key verification failed.' >&2
 exit 255`}).install(exit.Failed, "HostKeyAlias")
+}
+
+func TestInstallEndsInARebuild(t *testing.T) {
+	h := newFakeHost(t)
+	status := control.Status{Board: control.Board{State: string(bootstrap.FoundNever), Role: "none"}}
+	text, _ := json.Marshal(status)
+	clitest.MustWrite(t, h.root+"/status", text)
+	h.install(exit.Done, "agent recover --profile "+h.profile+" --from FOLDER", "--application", "postgresql",
+		"--profile", h.profile, "--timeout", "30s")
 }
