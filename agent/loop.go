@@ -148,7 +148,7 @@ func (a *Agent) publish(act bootstrap.Action) {
 		v.Node, v.Files, v.CertificateError = f.certificates.node(), f.certificates.files, f.certificates.trouble
 		v.Gossip, v.Ports = f.peers.gossip, &f.ports
 		v.Pinger = f.pinger
-		v.PostgreSQL = f.database.Verdict().Summary
+		v.DatabaseWatch, v.PostgreSQL = f.database, f.database.Verdict().Summary
 		if f.page != nil {
 			v.Page = api.PageAccess{URL: f.page.URL(a.board.state.Self.Address), LocalURL: f.page.URL("127.0.0.1"),
 				Token: f.page.Token()}

@@ -83,6 +83,7 @@ func remoteRoutes() []remoteRoute {
 		{pattern: "POST " + restorePath, verb: "restore", checks: true, goesOn: true},
 		{pattern: "POST " + restoreRestPath, verb: "restore", checks: true, goesOn: true},
 		{pattern: "POST " + deletePath, verb: "delete", checks: true, goesOn: true},
+		{pattern: "POST " + promotePath, verb: "postgresql promote", checks: true},
 		{pattern: "POST " + dismissPath, verb: "salvage --dismiss"},
 	}
 }

@@ -130,6 +130,9 @@ func Handler(a Agent) *http.ServeMux {
 	if u, ok := a.(UploadPreparer); ok {
 		accept(mux, prepareUploadPath, maxHistory, u.PrepareUpload)
 	}
+	if p, ok := a.(Promoter); ok {
+		accept(mux, promotePath, maxRequest, p.Promote)
+	}
 	if f, ok := a.(Forgetter); ok {
 		accept(mux, commandPath(bootstrap.RequestForget), maxRequest, f.Forget)
 	}

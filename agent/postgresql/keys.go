@@ -44,8 +44,12 @@ func (s *store) close() {
 	}
 }
 
-// commit reports false if a key has changed since the keys were read.
 func (s *store) commit(ctx context.Context, read *decision.Keys, t decision.Transaction) (done bool, err error) {
+	return Commit(ctx, s.client, read, t)
+}
+
+// Commit reports false if a key has changed since the keys were read.
+func Commit(ctx context.Context, c *etcd.Client, read *decision.Keys, t decision.Transaction) (done bool, err error) {
 	seen := map[string]int64{}
 	for _, key := range t.Unchanged {
 		seen[key] = read.Entries[key].Revision
@@ -57,11 +61,11 @@ func (s *store) commit(ctx context.Context, read *decision.Keys, t decision.Tran
 	for key, value := range t.Put {
 		w := etcd.Write{Key: []byte(key), Value: []byte(value), Delete: value == ""}
 		if key == t.Leased {
-			if w.Lease, err = s.client.GrantLease(ctx, decision.FounderLease); err != nil {
+			if w.Lease, err = c.GrantLease(ctx, decision.FounderLease); err != nil {
 				return false, err
 			}
 		}
 		writes = append(writes, w)
 	}
-	return s.client.CommitIf(ctx, seen, writes...)
+	return c.CommitIf(ctx, seen, writes...)
 }

@@ -64,7 +64,7 @@ func TestCardsPostgreSQLLastCopy(t *testing.T) {
 		return err
 	})
 	must(t, second, "rm", slowCopies)
-	o.types(strings.Replace(o.commands("If the primary is lost")[1], "BOARD", cardNames(t, replicas)[0], 1))
+	o.promote(first)
 	db.written = replicated
 	db.add("after the old database was promoted", 1)
 	if db.primary() != first {
@@ -186,6 +186,16 @@ func (o cardOwner) awaitReport(b *Board, words string) {
 		return err
 	})
 	o.t.Logf("%s reports %q", name, words)
+}
+
+// promote repeats the manual's command while it is refused, because the boards' reports lag behind their keys.
+func (o cardOwner) promote(b *Board) {
+	o.t.Helper()
+	command := strings.Replace(o.commands("If the primary is lost")[1], "BOARD", cardNames(o.t, []*Board{b})[0], 1) + " --yes"
+	outside.Eventually(o.t, command, takeOver, func(context.Context) error {
+		_, err := o.try(o.t.Context(), command)
+		return err
+	})
 }
 
 // awaitCopy waits until pg_basebackup has written its first file.

@@ -280,10 +280,10 @@ func (n *notes) promoteByHand(all []*Board) {
 	for _, b := range []*Board{replica, primary} {
 		must(o.t, b, "sh", "-c", "systemctl kill --signal=KILL patroni; systemctl stop patroni")
 	}
-	// The restore before this may have brought back an old report, and a choice is ignored while there is a primary.
+	// The restore before this may have brought back an old report, and a choice is refused while there is a primary.
 	awaitPrinted(o.t, last, "agent etcdctl get --keys-only /service/main/leader && echo read", "^read")
 	o.awaitReport(last, "there is no primary")
-	o.types(strings.Replace(o.commands("If the primary is lost")[1], "BOARD", cardNames(o.t, []*Board{last})[0], 1))
+	o.promote(last)
 	n.add("on the board that the owner chose", 0)
 	for _, b := range all {
 		must(o.t, b, "systemctl", "start", "patroni")

@@ -221,11 +221,18 @@ func (s *site) returnOnATwinTimeline() {
 		must(s.t, b, "systemctl", "start", "patroni")
 		s.awaitReport(b, "there is no primary")
 	}
-	s.take("agent etcdctl put /cards/postgresql/promote " + s.name(replicas[0]))
+	promote := promoteCommand + s.name(replicas[0]) + " --yes"
+	s.mayLose = true
+	mustContain(s.t, s.repeat(promote), "behind the last primary", "is now the primary")
+	mustContain(s.t, s.types(promote+" 2>&1 || echo exit $?"), "already has a primary", "exit 5")
 	if current := s.repeat(s.db.command(timeline)); current != abandoned {
 		s.t.Fatalf("the timelines are %s and %s", abandoned, current)
 	}
+	// As with a full disk, the new primary lets the former one stream, but refuses its other logins.
+	s.editRules(replicas[0], "1i host all all "+former.Address()+"/32 reject")
 	must(s.t, former, "systemctl", "start", "patroni")
+	s.awaitReport(former, "both have been promoted")
+	s.editRules(replicas[0], `/\/32 reject$/d`)
 	s.mustBeWhole("the return of the former primary")
 	newest := s.repeat(s.db.command("SELECT max(n) FROM numbers"))
 	awaitPrinted(s.t, former, `runuser -u postgres -- psql -Atc "SELECT to_regclass('given_up') IS NULL, count(*) FROM numbers WHERE n = `+
@@ -234,23 +241,25 @@ func (s *site) returnOnATwinTimeline() {
 	must(s.t, former, "sh", "-c", `tail -n 3 "$(ls /var/lib/postgresql/*/patroni/pg_wal/*.history | tail -n 1)" | grep '^# promotion'`)
 }
 
+// editRules changes a board's pg_hba.conf with sed.
+func (s *site) editRules(b *Board, script string) {
+	must(s.t, b, "sh", "-ec", "sed -i '"+script+"' /var/lib/postgresql/*/patroni/pg_hba.conf; runuser -u postgres -- psql -c 'SELECT pg_reload_conf()'")
+}
+
 // leaveAndCopyAgain lets the primary leave. The next one asks that board's new card for the plain password, as an impostor
 // would.
 func (s *site) leaveAndCopyAgain() {
 	b := s.primary()
 	said := s.remove(b, "agent leave --yes --board")
 	primary := s.primary()
-	editRules := func(script string) {
-		must(s.t, primary, "sh", "-ec", "sed -i '"+script+"' /var/lib/postgresql/*/patroni/pg_hba.conf; runuser -u postgres -- psql -c 'SELECT pg_reload_conf()'")
-	}
-	editRules("1i hostssl replication replicator " + b.Address() + "/32 password")
+	s.editRules(primary, "1i hostssl replication replicator " + b.Address() + "/32 password")
 	const log = "journalctl --identifier=patroni --output=cat | grep -E 'channel binding required|replica has been created'"
 	outside.Eventually(s.t, "the new card tries to copy the database", setupLimit, func(ctx context.Context) error {
 		_, err := try(ctx, b, "sh", "-c", log)
 		return err
 	})
 	mustContain(s.t, must(s.t, b, "sh", "-c", log), "channel binding required")
-	editRules("/ password$/d")
+	s.editRules(primary, "/ password$/d")
 	mustContain(s.t, said, "still has PostgreSQL's rows")
 }
 

@@ -270,6 +270,8 @@ func (s *site) mustBeWhole(after string) {
 	}
 }
 
+const promoteCommand = "agent postgresql promote "
+
 var dropHint = regexp.MustCompile(`psql .*DROP TABLE NAME'`)
 
 // namedStep returns the first command for the laptop in a warning about PostgreSQL that changes something, or "".
@@ -282,7 +284,9 @@ func (s *site) namedStep(status outside.Status) string {
 				return strings.Replace(dropHint.FindString(step.Text), "NAME", "bulk", 1)
 			case step.Command == "agent reboot":
 				return "agent reboot --yes --board " + step.Board
-			case strings.Contains(step.Command, "/promote"), strings.Contains(step.Command, " del "):
+			case strings.HasPrefix(step.Command, promoteCommand):
+				return step.Command + " --yes"
+			case strings.Contains(step.Command, " del "):
 				return step.Command
 			}
 		}
@@ -292,7 +296,7 @@ func (s *site) namedStep(status outside.Status) string {
 
 func (s *site) take(step string) {
 	s.note("the owner follows a hint")
-	s.mayLose = s.mayLose || strings.HasPrefix(step, "agent etcdctl")
+	s.mayLose = s.mayLose || strings.HasPrefix(step, "agent etcdctl") || strings.HasPrefix(step, promoteCommand)
 	// The status lags by seconds, so the step may no longer be needed or possible. If it still is, the status names it again.
 	said, err := s.try(s.t.Context(), "export PGSERVICEFILE=service; "+fetchService+" >service; "+step)
 	s.note("$ %s\n%s (error: %v)", step, said, err)

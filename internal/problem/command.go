@@ -32,6 +32,8 @@ var RemoteVerbs = map[string]Needs{
 	"snapshot rehearse": {true, true}, "snapshot rm": {true, true}, "snapshot export": {Changes: true},
 	"restore": {true, true}, "delete": {true, true}, "recover": {true, true}, "salvage": {Changes: true},
 
+	"postgresql promote": {Changes: true},
+
 	// Another board may forward these, so they are not bound to the board that is asked.
 	"leave": {Changes: true}, "yield": {Changes: true}, "claim": {Changes: true}, "hostname": {Changes: true},
 }
@@ -112,7 +114,8 @@ func (c Command) File() string {
 // for a cluster that shuts the agents out, which looks the same to them.
 func (c Command) needsQuorum() bool {
 	return slices.Contains([]string{"snapshot save", "profile set", "profile apply", "profile back", "rollout start",
-		"rollout confirm", "restore", "delete", "access on", "access off", "reboot", "upgrade", "leave", "forget"},
+		"rollout confirm", "restore", "delete", "access on", "access off", "reboot", "upgrade", "leave", "forget",
+		"postgresql promote"},
 		c.Verb) ||
 		c.Verb == "etcdctl" && !c.Has("endpoint", "snapshot", "--user")
 }
@@ -152,7 +155,8 @@ var (
 		"cert revoke", "expel", "access on", "access off", // lock somebody out, or let everybody in
 		"forget",                            // nothing waits for the board any more, or reports that it is missing
 		"rollout cancel", "rollout confirm", // roll back what was applied, or rule out a rollback
-		"rollout resume", // lets a change that may have broken one board go on to the next
+		"postgresql promote", // gives up the commits that the board lacks
+		"rollout resume",     // lets a change that may have broken one board go on to the next
 	}
 	harmfulFlags = []string{
 		"--instead", "--undo", // take the board's data out of use

@@ -18,7 +18,16 @@ var (
 		"[power] switch on the boards that are offline, unless a recovery has told you to keep them off\n"+
 			"[last-resort or] if they will never return, run `agent forget BOARD` for each. Commits that only they have are lost")
 	ChoosePrimary = cause("postgresql/choose", "[last-resort risky] if no other board with the database will return, "+
-		"promote the one with the newest data: `agent etcdctl put /cards/postgresql/promote {BOARD}`. Commits that it lacks are lost")
+		"promote the one with the newest data: `agent postgresql promote {BOARD}`. Commits that it lacks are lost")
+	ChooseAnother = cause("postgresql/choose-another", "run `agent status`, which names the board with the newest data")
+	HasPrimary    = cause("postgresql/has-primary", "run `agent status` to see whether that primary works. If its board was "+
+		"lost just now, wait a minute, because Patroni may still promote a replica without any loss")
+	DatabaseNeedsEtcd = cause("postgresql/no-etcd", "PostgreSQL cannot have a primary without etcd, so first fix what "+
+		"`agent status` reports")
+	NoSuchDatabase   = cause("postgresql/none", "[if] if you run Patroni yourself, use its own tools, such as patronictl failover")
+	PromotionPending = cause("postgresql/chosen", "the choice stays in force until there is a primary. "+
+		"`agent etcdctl get --prefix /cards/postgresql/replicas/` shows what the board is waiting for")
+	AwaitReports      = cause("postgresql/no-reports", "repeat the command in ten seconds")
 	StartOverDatabase = cause("postgresql/lost", "[last-resort] if every copy of the database is lost, let the "+
 		"boards create an empty one with `agent etcdctl del --prefix /service/main/`\n"+
 		"[if] then load a dump, as \"Restore a dump\" in docs/recipes/cards.md describes")

@@ -7,6 +7,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/alert"
 	"muster/agent/internal/backup"
+	"muster/agent/internal/databasewatch"
 	"muster/agent/internal/distress"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
@@ -59,6 +60,7 @@ type View struct {
 	Gossip           *discovery.Gossip    // nil while it does not run
 	Ports            *probe.Ports         // nil without a fleet
 	Pinger           *alert.Pinger        // nil without alert.ping
+	DatabaseWatch    *databasewatch.Watch // nil without a fleet
 	PostgreSQL       *decision.Summary    // nil without that application
 	// Distress is where boards without an address call; the zero value without a fleet.
 	Distress distress.Channel

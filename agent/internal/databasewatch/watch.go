@@ -68,6 +68,7 @@ type Watch struct {
 	service postgresql.Client
 	news    wake.Signal
 	verdict atomic.Pointer[decision.Verdict]
+	judged  atomic.Pointer[decision.Fleet] // with the reports that the verdict rests on
 	dump    atomic.Pointer[string]
 
 	mu    sync.Mutex
@@ -76,7 +77,6 @@ type Watch struct {
 
 	started time.Time
 	own     *decision.Report
-	judged  decision.Fleet
 	keys    keyReader
 	timers  decision.Timers
 	login   loginKeeper
@@ -224,7 +224,7 @@ func (w *Watch) share(fleet decision.Fleet) {
 func (w *Watch) judge(ctx context.Context, fleet decision.Fleet, target monitor.Target) {
 	before := w.Verdict()
 	keys := w.keys.read(ctx, target, w.readInterval(fleet, before, target))
-	w.judged = fleet
+	w.judged.Store(&fleet)
 	var verdict decision.Verdict
 	verdict, w.timers = decision.Judge(w.timers, fleet, keys, time.Now())
 	w.verdict.Store(&verdict)
@@ -238,7 +238,7 @@ func (w *Watch) readInterval(fleet decision.Fleet, v decision.Verdict, target mo
 		return time.Hour
 	case v.Summary == nil && !fleet.HasReports():
 		return 5 * time.Minute
-	case v.Summary == nil || v.Summary.Busy != "" || len(v.Problems) > 0 || !reflect.DeepEqual(fleet, w.judged):
+	case v.Summary == nil || v.Summary.Busy != "" || len(v.Problems) > 0 || !reflect.DeepEqual(&fleet, w.judged.Load()):
 		return 0
 	}
 	return 10 * time.Second

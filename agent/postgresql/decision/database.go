@@ -137,7 +137,7 @@ func (p *pass) awaitPrimary(d Directory) {
 		d.Position = p.Server.Position
 		d.Time = cmp.Or(p.Server.Time, d.Time)
 	}
-	p.plan.Report.Position = d.Position
+	p.plan.Report.Position, p.plan.Report.Time = d.Position, d.Time
 	switch rivals, known := p.otherPrimaries(); {
 	case !p.isOwnersChoice():
 		p.plan.note = "there is no primary. This board has the database " + extent(d) +

@@ -110,6 +110,8 @@ type Report struct {
 	Empty    bool   `json:"empty,omitempty"`
 	// Position is how far that database has got. It is set only while there is no primary.
 	Position Position `json:"position,omitzero"`
+	// Time is about when the last commit before Position was made, in the board's own words.
+	Time string `json:"time,omitempty"`
 	// Trouble says why a replica does not stream, or why a primary does not take writes.
 	Trouble string `json:"trouble,omitempty"`
 	// Needs is set if the board cannot end that trouble by itself.

@@ -49,7 +49,7 @@ func TestVerdict(t *testing.T) {
 
 		"a failover": {facts: offline("b"), lasted: 59 * time.Second, summary: "no primary", busy: "waiting for a primary"},
 		"no failover": {facts: lostPrimary, lasted: time.Minute, summary: "no primary", problems: "primary broken",
-			says: "put /cards/postgresql/promote you`"},
+			says: "`agent postgresql promote you`"},
 		"and the best board runs no Patroni": {facts: all(lostPrimary, board("c", func(b *Board) { b.Report.Needs = NeedsPatroni })),
 			lasted: time.Minute, summary: "no primary", problems: "primary broken", says: "off and on instead$"},
 		"the chosen board does not start": {facts: reports("b", Report{State: Idle, Member: "boss", Trouble: "bad block"}), lasted: time.Minute,

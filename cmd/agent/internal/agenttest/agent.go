@@ -42,6 +42,7 @@ type Agent struct {
 
 	control.Keeper
 	control.Issuer
+	control.Promoter
 }
 
 func Serve(t *testing.T, runDir string, f *Agent) *Agent {

@@ -23,6 +23,7 @@ func (g *Group) Commands() []*cobra.Command {
 board and from another computer, and need no PostgreSQL programs there.`,
 		Example: "  agent postgresql dump shop.sql.gz",
 	})
+	cmd.AddCommand(g.promoteCommand())
 	cmd.AddCommand(g.serviceCommands()...)
 	return []*cobra.Command{cmd}
 }
