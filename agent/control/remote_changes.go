@@ -73,6 +73,8 @@ func remoteRoutes() []remoteRoute {
 		{pattern: "POST " + snapshotsPath + "/{name}/rehearse", verb: "snapshot rehearse"},
 		{pattern: "DELETE " + snapshotsPath + "/{name}", verb: "snapshot rm"},
 		{pattern: "POST " + exportPath, verb: "snapshot export"},
+		{pattern: "POST " + offersPath, verb: "snapshot download"},
+		{pattern: "GET " + offersPath + "/{name}"},
 		{pattern: "POST " + transfersPath, verb: "upload a file"},
 		{pattern: "GET " + transfersPath + "/{name}"},
 		{pattern: "GET " + transfersPath + "/{name}/file"},

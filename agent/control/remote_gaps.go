@@ -23,8 +23,8 @@ type sameBoard struct{}
 
 // AcrossGaps calls try until it succeeds or fails for another reason than the connection, or until the board has been
 // unreachable for some minutes. All requests with try's context go to the board that gets the command's changes. They
-// must be safe to repeat, because a request may arrive although its response does not. On the control socket, try is
-// called only once.
+// must be safe to repeat, because a request may arrive although its response does not. try is called only once on the
+// control socket, and if no board has answered the command yet.
 func (c *Client) AcrossGaps(ctx context.Context, try func(context.Context) error) error {
 	return c.resume(ctx, func() int64 { return 0 }, try)
 }
@@ -36,7 +36,7 @@ func (c *Client) resume(ctx context.Context, progress func() int64, try func(con
 	for {
 		before := progress()
 		err := try(ctx)
-		if c.socket != "" || ctx.Err() != nil || !isGap(err) {
+		if ctx.Err() != nil || !isGap(err) || !c.hasReachedRemoteBoard() {
 			return err
 		}
 		if gapBegan.IsZero() || progress() > before {
@@ -56,4 +56,12 @@ func (c *Client) resume(ctx context.Context, progress func() int64, try func(con
 
 func isGap(err error) bool {
 	return errors.Is(err, ErrLost) || errors.Is(err, ErrNoAgent) || errors.Is(err, context.DeadlineExceeded)
+}
+
+// hasReachedRemoteBoard tells a gap from a fleet that cannot be reached at all, which is reported at once.
+func (c *Client) hasReachedRemoteBoard() bool {
+	if fleet, ok := c.http.Transport.(interface{ Target() Whereabouts }); ok {
+		return fleet.Target().ID != ""
+	}
+	return c.socket == ""
 }

@@ -85,14 +85,19 @@ func Handler(a Agent) *http.ServeMux {
 	mux := StatusHandler(a)
 	answer(mux, statePath, a.State)
 	answer(mux, accessPath, a.Access)
-	handleSnapshots(mux, a)
+	var transfers *Transfers
+	if t, ok := a.(Transferrer); ok {
+		transfers = t.Transfers()
+		handleTransfers(mux, transfers)
+	}
+	handleSnapshots(mux, a, transfers)
 	handleRestore(mux, a)
 	handleIssuer(mux, a)
 	if e, ok := a.(Exporter); ok {
 		handleExport(mux, e)
 	}
-	if t, ok := a.(Transferrer); ok {
-		handleTransfers(mux, t.Transfers())
+	if p, ok := a.(SnapshotPacker); ok {
+		handleSnapshotOffers(mux, p)
 	}
 	if d, ok := a.(Deleter); ok {
 		handleDelete(mux, d)
@@ -107,7 +112,7 @@ func Handler(a Agent) *http.ServeMux {
 		handleRollouts(mux, r)
 	}
 	if s, ok := a.(Starter); ok {
-		handleSignedRequests(mux, s)
+		handleSignedRequests(mux, s, transfers)
 	}
 	if actor, ok := a.(Actor); ok {
 		handleActions(mux, actor)

@@ -2,8 +2,10 @@ package control
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
+	"net/url"
 
 	"muster/internal/problem"
 	"muster/internal/rollout"
@@ -49,9 +51,9 @@ const (
 	startSignedPath = rolloutPath + "/start"
 )
 
-func handleSignedRequests(mux *http.ServeMux, s Starter) {
+func handleSignedRequests(mux *http.ServeMux, s Starter, transfers *Transfers) {
 	accept(mux, checkSignedPath, maxRollout, s.CheckSigned)
-	mux.HandleFunc("POST "+startSignedPath, func(w http.ResponseWriter, r *http.Request) {
+	receiveFile(mux, "POST "+startSignedPath, transfers, func(w http.ResponseWriter, r *http.Request) {
 		err := s.StartSigned(r.Context(), r.Body)
 		// Read the rest of the body, because a client that is still sending would see a broken pipe instead of the
 		// response.
@@ -67,7 +69,15 @@ func (c *Client) CheckSigned(ctx context.Context, e signed.Envelope) (string, er
 }
 
 // StartSigned sends a signed upgrade with its packages, or a signed reboot, to the fleet and starts its rollout.
+// It sends the file as [Client.HoldSnapshot] does.
 func (c *Client) StartSigned(ctx context.Context, bundle io.Reader) error {
-	_, err := call[struct{}](ctx, c, http.MethodPost, startSignedPath, bundle)
-	return err
+	mayHaveArrived := false
+	return c.sendFile(ctx, bundle, func(ctx context.Context, query url.Values, body io.Reader) error {
+		_, err := call[struct{}](ctx, c, http.MethodPost, startSignedPath+"?"+query.Encode(), body)
+		if mayHaveArrived && problem.Refused(err).Remedy.Cause == problem.SignedRepeated.Code {
+			return nil // only the response to the earlier attempt was lost
+		}
+		mayHaveArrived = mayHaveArrived || errors.Is(err, ErrLost)
+		return err
+	})
 }

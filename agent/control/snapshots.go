@@ -138,12 +138,12 @@ type RecoveryHolder interface {
 const snapshotsPath = "/v1/snapshots"
 
 // handleSnapshots registers the snapshot routes that are not available on the status socket.
-func handleSnapshots(mux *http.ServeMux, k Keeper) {
+func handleSnapshots(mux *http.ServeMux, k Keeper, transfers *Transfers) {
 	mux.HandleFunc("POST "+snapshotsPath, func(w http.ResponseWriter, r *http.Request) {
 		s, err := k.TakeSnapshot(r.Context())
 		reply(w, s, err)
 	})
-	mux.HandleFunc("PUT "+snapshotsPath, func(w http.ResponseWriter, r *http.Request) {
+	receiveFile(mux, "PUT "+snapshotsPath, transfers, func(w http.ResponseWriter, r *http.Request) {
 		if h, ok := k.(Holder); ok && r.URL.Query().Has("held") {
 			holdSnapshot(w, r, h.HoldSnapshot)
 			return
@@ -173,6 +173,7 @@ func holdSnapshot(w http.ResponseWriter, r *http.Request, hold func(context.Cont
 	if err == nil {
 		_, err = io.Copy(io.Discard, r.Body) // the server detects a disconnect only after the end of the body
 	}
+	r.Body.Close()
 	if reply(w, s, err); err == nil && http.NewResponseController(w).Flush() == nil {
 		<-r.Context().Done()
 	}
@@ -195,19 +196,29 @@ func (c *Client) ImportSnapshot(ctx context.Context, file io.Reader) (Snapshot, 
 	return call[Snapshot](ctx, c, http.MethodPut, snapshotsPath, file)
 }
 
-// HoldSnapshot is like ImportSnapshot, but the agent removes the file when ctx or this process ends.
+// HoldSnapshot is like ImportSnapshot, but the agent removes the file when ctx or this process ends. To another
+// machine, an io.SectionReader or a bytes.Reader is sent across gaps in the connection.
 func (c *Client) HoldSnapshot(ctx context.Context, file io.Reader) (s Snapshot, err error) {
-	return c.hold(ctx, "?held", file)
+	return c.hold(ctx, "held", file)
 }
 
 // HoldForRecovery is like ImportSnapshot, but the agent removes the file when ctx or this process ends, unless a
 // recovery from it has been requested by then.
 func (c *Client) HoldForRecovery(ctx context.Context, file io.Reader) (Snapshot, error) {
-	return c.hold(ctx, "?recovery", file)
+	return c.hold(ctx, "recovery", file)
 }
 
-func (c *Client) hold(ctx context.Context, query string, file io.Reader) (s Snapshot, err error) {
-	resp, err := c.withoutTimeout().do(ctx, http.MethodPut, snapshotsPath+query, file)
+func (c *Client) hold(ctx context.Context, purpose string, file io.Reader) (s Snapshot, err error) {
+	err = c.sendFile(ctx, file, func(ctx context.Context, query url.Values, body io.Reader) (err error) {
+		query.Set(purpose, "")
+		s, err = c.holdOnce(ctx, query, body)
+		return err
+	})
+	return s, err
+}
+
+func (c *Client) holdOnce(ctx context.Context, query url.Values, body io.Reader) (s Snapshot, err error) {
+	resp, err := c.withoutTimeout().do(ctx, http.MethodPut, snapshotsPath+"?"+query.Encode(), body)
 	if err != nil {
 		return s, err
 	}

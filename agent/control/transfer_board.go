@@ -13,14 +13,15 @@ import (
 	"time"
 
 	"muster/internal/linux"
+	"muster/internal/problem"
 )
 
 // transferLife is how long a board keeps a file that nobody uses. It outlasts every gap that a client waits for, and
 // the minutes that a slow link needs for the megabytes in the buffers along the way.
 const transferLife = gapPatience + 10*time.Minute
 
-var errNoTransfer = errors.New("the board no longer has the file that was being transferred, because its agent has " +
-	"restarted or the connection was lost for too long. Run the command again")
+var errNoTransfer = problem.TransferFailed.Err("the board no longer has the file that was being transferred, because " +
+	"its agent has restarted or the connection was lost for too long")
 
 // Transfers holds the files that a board offers to clients or receives from them. A file is closed when its client
 // releases it, or has not used it for some minutes. Uploads have no name on the disk, so an agent that is killed leaves
@@ -29,15 +30,17 @@ type Transfers struct {
 	// Stage returns the directory for an upload, or an error if that has no room for it.
 	Stage func(size int64) (dir string, err error)
 
-	mu    sync.Mutex
-	files map[string]*heldFile // by ID
+	mu           sync.Mutex
+	files        map[string]*heldFile    // by ID
+	preparations map[string]*preparation // by the ID of the file that each will offer
 }
 
 // heldFile is the board's end of one transfer.
 type heldFile struct {
 	Transfer
-	users  int         // guarded by Transfers.mu
-	expiry *time.Timer // runs while there are no users
+	users         int         // guarded by Transfers.mu
+	expiry        *time.Timer // runs while there are no users
+	cancelRequest func()      // see supersede; may be nil
 
 	mu       sync.Mutex
 	file     io.ReadSeekCloser
@@ -49,9 +52,13 @@ type heldFile struct {
 
 // Offer makes a finished file available to [Client.Fetch]. It reads the whole file once for the checksum. The file
 // belongs to t from now on, and is closed even if Offer fails.
-func (t *Transfers) Offer(file io.ReadSeekCloser) (offered Transfer, err error) {
+func (t *Transfers) Offer(file io.ReadSeekCloser) (Transfer, error) {
+	return t.offer(rand.Text(), file)
+}
+
+func (t *Transfers) offer(id string, file io.ReadSeekCloser) (offered Transfer, err error) {
 	if _, err = file.Seek(0, io.SeekStart); err == nil {
-		offered, err = describeTransfer(rand.Text(), file)
+		offered, err = describeTransfer(id, file)
 	}
 	if err != nil {
 		return Transfer{}, errors.Join(fmt.Errorf("cannot read the file that is to be sent: %w", err), file.Close())
@@ -90,6 +97,7 @@ func (u openUpload) Close() error {
 func (t *Transfers) Release(id string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.endPreparation(id)
 	if file := t.files[id]; file != nil {
 		delete(t.files, id)
 		t.settle(file)
@@ -225,8 +233,7 @@ func (f *heldFile) WriteAt(p []byte, offset int64) (int, error) {
 		return 0, f.failure
 	}
 	if end == f.Size && hex.EncodeToString(f.sum.Sum(nil)) != f.SHA256 {
-		f.failure = errors.New("the uploaded file does not match its checksum. It may have changed during the upload. " +
-			"Run the command again")
+		f.failure = problem.TransferFailed.Err("the uploaded file does not match its checksum")
 		return 0, f.failure
 	}
 	f.received = end

@@ -5,13 +5,14 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"sync/atomic"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // releaseTime limits the request that ends a transfer.
@@ -36,7 +37,7 @@ func (c *Client) Fetch(ctx context.Context, t Transfer, to io.Writer) error {
 		return fmt.Errorf("the download stopped after %d of %d bytes: %w", received, t.Size, err)
 	}
 	if hex.EncodeToString(sum.Sum(nil)) != t.SHA256 {
-		return errors.New("the downloaded file does not match its checksum. Run the command again")
+		return problem.TransferFailed.Err("the downloaded file does not match its checksum")
 	}
 	return nil
 }
@@ -86,7 +87,7 @@ func (c *Client) Upload(ctx context.Context, file io.ReaderAt, size int64) (id s
 		board, err = call[uploadProgress](ctx, c, http.MethodPut, fmt.Sprintf("%s/file?offset=%d", transferPath(t.ID),
 			confirmed), io.NewSectionReader(source, confirmed, t.Size-confirmed))
 		if err == nil && board.Received != t.Size {
-			return errors.New("the file has become shorter during the upload")
+			return problem.TransferFailed.Err("the file has become shorter during the upload")
 		}
 		return err
 	})

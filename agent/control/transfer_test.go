@@ -21,6 +21,7 @@ import (
 type poorLink struct {
 	board  *Transfers
 	client *Client
+	mux    *http.ServeMux
 	next   http.RoundTripper
 	every  int // bytes between two gaps; 0: it never breaks
 	gap    time.Duration
@@ -36,9 +37,9 @@ func newPoorLink(t *testing.T, every int, gap time.Duration) *poorLink {
 	dir := t.TempDir()
 	l := &poorLink{every: every, gap: gap, onGap: func() {},
 		board: &Transfers{Stage: func(int64) (string, error) { return dir, nil }}}
-	mux := http.NewServeMux()
-	handleTransfers(mux, l.board)
-	l.next = httptest.NewTestServer(t, mux).Client().Transport
+	l.mux = http.NewServeMux()
+	handleTransfers(l.mux, l.board)
+	l.next = httptest.NewTestServer(t, l.mux).Client().Transport
 	l.client = NewLoginClient(l, nil, func(string) { l.notes++ })
 	t.Cleanup(func() {
 		if left, _ := os.ReadDir(dir); len(left) > 0 {
@@ -57,7 +58,7 @@ func (l *poorLink) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, ErrNoAgent
 	case Repeatable(req):
 		return nil, errors.New("any board could get this request")
-	case req.Method == http.MethodPut:
+	case req.Method == http.MethodPut && req.Body != nil:
 		req.Body = poorBody{req.Body, l}
 	}
 	resp, err := l.next.RoundTrip(req)

@@ -88,18 +88,22 @@ const (
 // pack compresses a file into a new one, and returns its size.
 func pack(from, to string, level int) (size int64, err error) {
 	err = convert(from, to, func(in, out *os.File) error {
-		buffer := bufio.NewWriterSize(out, fileBuffer)
-		z, err := gzip.NewWriterLevel(buffer, level)
-		if err != nil {
-			return err
-		}
-		_, err = copyYielding(z, in)
-		if err = errors.Join(err, z.Close(), buffer.Flush()); err == nil {
+		if err = compress(out, in, level); err == nil {
 			size, err = out.Seek(0, io.SeekCurrent)
 		}
 		return err
 	})
 	return size, err
+}
+
+func compress(to io.Writer, from io.Reader, level int) error {
+	buffer := bufio.NewWriterSize(to, fileBuffer)
+	z, err := gzip.NewWriterLevel(buffer, level)
+	if err != nil {
+		return err
+	}
+	_, err = copyYielding(z, from)
+	return errors.Join(err, z.Close(), buffer.Flush())
 }
 
 // create lets write fill a new private file.

@@ -188,6 +188,11 @@ func hasBoltMagic(head []byte) bool {
 
 // fillSnapshot is fill for input that must be a snapshot. Anything else is refused before it takes room on the card.
 func fillSnapshot(ctx context.Context, from io.Reader, to *os.File) error {
+	return readSnapshot(from, func(snapshot io.Reader) error { return fill(ctx, snapshot, to) })
+}
+
+// readSnapshot passes its input on to read, if it begins like a snapshot.
+func readSnapshot(from io.Reader, read func(io.Reader) error) error {
 	in := bufio.NewReader(from)
 	head, err := in.Peek(boltMagicAt + 4)
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -196,16 +201,21 @@ func fillSnapshot(ctx context.Context, from io.Reader, to *os.File) error {
 	if err != nil || !hasBoltMagic(head) {
 		return fmt.Errorf("%w: the file does not have the header of an etcd snapshot", etcd.ErrUnsound)
 	}
-	return fill(ctx, in, to)
+	return read(in)
 }
 
 // unpack writes the snapshot that is packed in from.
 func unpack(ctx context.Context, from io.Reader, to *os.File) error {
+	return readPacked(from, func(snapshot io.Reader) error { return fillSnapshot(ctx, snapshot, to) })
+}
+
+// readPacked decompresses its input for read. Errors wrap etcd.ErrUnsound where the input is to blame.
+func readPacked(from io.Reader, read func(io.Reader) error) error {
 	z, err := gzip.NewReader(from)
 	if err != nil {
 		return fmt.Errorf("%w: %w", etcd.ErrUnsound, err)
 	}
-	err = fillSnapshot(ctx, z, to)
+	err = read(z)
 	var corrupt flate.CorruptInputError
 	if errors.Is(err, gzip.ErrChecksum) || errors.Is(err, gzip.ErrHeader) || errors.Is(err, io.ErrUnexpectedEOF) ||
 		errors.As(err, &corrupt) {
@@ -228,10 +238,7 @@ func fill(ctx context.Context, from io.Reader, to *os.File) error {
 
 // Read writes a kept snapshot as etcd's own file. It needs neither the store's lock nor room on its disk.
 func (s *Store) Read(name string, to io.Writer) error {
-	if _, err := s.find(name); err != nil {
-		return err
-	}
-	in, err := os.Open(filepath.Join(s.dir, name+data))
+	_, in, err := s.OpenPacked(name)
 	if err != nil {
 		return err
 	}

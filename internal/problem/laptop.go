@@ -18,7 +18,8 @@ var (
 		"after a restart. Run the same command again to follow its progress, or see `agent status`")
 	RemoteKept = cause("remote/kept-certificate", "use `agent cert issue NAME --out DIR` to write the files to "+
 		"this computer")
-	RemoteOwnData = cause("remote/own-data", "run the command on that board")
+	TransferFailed = cause("transfer/failed", "run the command again")
+	RemoteOwnData  = cause("remote/own-data", "run the command on that board")
 
 	ExpulsionOpen = cause("remote/expulsion", "wait until the expulsion has finished, and then use the new profile. "+
 		"If your own expel command was interrupted, run it again")

@@ -105,6 +105,15 @@ func (s *Server) ReadSnapshot(_ context.Context, name string, to io.Writer) erro
 	return backups.Read(name, to)
 }
 
+// PackSnapshot implements [control.SnapshotPacker].
+func (s *Server) PackSnapshot(ctx context.Context, name string) (control.Snapshot, io.ReadSeekCloser, error) {
+	backups, err := s.backups()
+	if err != nil {
+		return control.Snapshot{}, nil, err
+	}
+	return backups.Pack(ctx, name)
+}
+
 // NoteExport records an export for the whole fleet.
 func (s *Server) NoteExport(_ context.Context, e control.Export) error {
 	backups, err := s.backups()

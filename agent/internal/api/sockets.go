@@ -64,6 +64,7 @@ type daemon interface {
 	control.Rekeyer
 	control.Restarter
 	control.Roller
+	control.SnapshotPacker
 	control.Starter
 	control.Actor
 	control.Prober

@@ -15,7 +15,9 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"io"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -165,6 +167,21 @@ func (s *Service) Verify(ctx context.Context, name string) (control.Snapshot, er
 func (s *Service) Remove(ctx context.Context, name string) error {
 	defer s.reload()
 	return s.store.Remove(ctx, name)
+}
+
+// Pack returns a stored snapshot as a compressed file, for a download. If name is "", it takes a new one, which is not
+// stored.
+func (s *Service) Pack(ctx context.Context, name string) (control.Snapshot, *os.File, error) {
+	if name != "" {
+		return s.store.OpenPacked(name)
+	}
+	cfg := s.currentConfig()
+	if len(cfg.Target.Endpoints) == 0 {
+		return control.Snapshot{}, nil, errors.New("cannot reach any etcd member")
+	}
+	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
+	defer cancel()
+	return s.store.TakePacked(ctx, s.source(cfg, 0))
 }
 
 // Import adds a snapshot file from elsewhere to the store.

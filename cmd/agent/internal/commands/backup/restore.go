@@ -172,7 +172,12 @@ func (g *Group) importFile(ctx context.Context, path string,
 		return control.Snapshot{}, err
 	}
 	defer f.Close()
-	s, err := send(ctx, f)
+	var s control.Snapshot
+	if g.Laptop.Fleet == nil {
+		s, err = send(ctx, f)
+	} else {
+		s, err = g.sendCompressed(ctx, f, send)
+	}
 	if err != nil && path != cli.StandardStream && !errors.Is(err, control.ErrNoAgent) {
 		err = fmt.Errorf("%s: %w", quote.Text(path), err) // the board does not know the file's name
 	}

@@ -123,7 +123,7 @@ func verificationText(s control.Snapshot) string {
 }
 
 func (g *Group) snapshotSaveCommand() *cobra.Command {
-	timeout := 10 * time.Minute
+	timeout := time.Hour
 	cmd := &cobra.Command{
 		Use:   "save [FILE|-]",
 		Short: "Take a snapshot now, and store it on a board or in FILE",
@@ -131,7 +131,10 @@ func (g *Group) snapshotSaveCommand() *cobra.Command {
 
 If FILE is -, the snapshot goes to standard output, which must not be a
 terminal, and the summary goes to standard error. The snapshot is first checked
-in $TMPDIR or /var/tmp, which needs free space for twice the database.`,
+in $TMPDIR or /var/tmp, which needs free space for twice the database.
+
+On another computer, the snapshot is downloaded in compressed form, and the
+download resumes if the connection is lost. FILE is not compressed.`,
 		Args: cli.WithUsage(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := cli.UntilSignal(cmd.Context())
@@ -206,8 +209,8 @@ func checkUnused(path string) error {
 		"choose a directory that you can write to, or use - for standard output")
 }
 
-// takeFile copies the cluster's data to a new file and checks it.
-func (g *Group) takeFile(ctx context.Context, path string) (control.Snapshot, error) {
+// copyFromEtcd copies the cluster's data to a new file and checks it.
+func (g *Group) copyFromEtcd(ctx context.Context, path string) (control.Snapshot, error) {
 	access, err := g.EtcdAccess(ctx)
 	if err == nil {
 		err = cli.CheckEtcdAccess(access)
@@ -234,15 +237,19 @@ func (g *Group) whyNoSnapshot(ctx context.Context, err error) error {
 	case unknown != nil || s.Cluster.Quorum == nil:
 		return err
 	case !*s.Cluster.Quorum:
-		hint := problem.Hint(`run "agent status" to see why there is no quorum` + "\n" +
-			`run "agent snapshot list" to see the existing snapshots` + "\n" +
-			`if a voter still runs, save an unverified copy of its data with "agent etcdctl snapshot save FILE"`)
-		return exit.Fail("cannot take an up-to-date snapshot, because no quorum is responding", hint)
+		return errNoQuorum()
 	case g.Laptop.Fleet != nil:
 		return exit.New(exit.Failed, err, "check that firewalls allow "+cmp.Or(g.Laptop.Fleet.Via(), "this computer")+
 			" to reach etcd's client port on the boards")
 	}
 	return err
+}
+
+func errNoQuorum() error {
+	hint := problem.Hint(`run "agent status" to see why there is no quorum` + "\n" +
+		`run "agent snapshot list" to see the existing snapshots` + "\n" +
+		`if a voter still runs, save an unverified copy of its data with "agent etcdctl snapshot save FILE"`)
+	return exit.Fail("cannot take an up-to-date snapshot, because no quorum is responding", hint)
 }
 
 func (g *Group) snapshotVerifyCommand() *cobra.Command {

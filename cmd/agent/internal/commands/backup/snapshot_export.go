@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"syscall"
 	"time"
@@ -15,10 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
-	"muster/agent/snapshots"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
-	"muster/cmd/agent/internal/host"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/durable"
 	"muster/internal/problem"
@@ -127,7 +124,8 @@ func (g *Group) export(ctx context.Context, argv []string, warnAfter time.Durati
 				"incomplete file, do not keep that as a backup")
 	}
 	done := control.Export{Cluster: s.Cluster, Revision: s.Revision, WarnAfter: warnAfter}
-	if err := g.Client().NoteExport(ctx, done); err != nil {
+	client := g.Client()
+	if err := client.AcrossGaps(ctx, func(ctx context.Context) error { return client.NoteExport(ctx, done) }); err != nil {
 		return fmt.Errorf("the snapshot was exported, but the agent could not record the export. The copy is usable, "+
 			"although the status may not show it: %w", err)
 	}
@@ -238,27 +236,4 @@ func (g *Group) newestVerified(ctx context.Context, path string) (control.Snapsh
 	fmt.Fprintln(g.Stderr, quote.Text(g.Reader().Problem(problem.Of(why))+g.Reader().Fact(". Exporting this board's snapshot "+s.Name+
 		" instead")))
 	return s, g.fetchStored(ctx, s, path)
-}
-
-// fetchStored writes a snapshot of this board to a new file, and checks that it is still what was verified.
-func (g *Group) fetchStored(ctx context.Context, s control.Snapshot, path string) error {
-	if err := snapshots.Room(filepath.Dir(path), s.Size); err != nil {
-		return err
-	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(g.Client().ReadSnapshot(ctx, s.Name, f), f.Close()); err != nil {
-		return err
-	}
-	reader, err := host.DatabaseReader(g.App)
-	if err != nil {
-		return err
-	}
-	read, err := reader.ReadSnapshot(ctx, path)
-	if err == nil && read.SHA256 != s.SHA256 {
-		err = fmt.Errorf("%w: %s", snapshots.ErrChanged, s.Name)
-	}
-	return err
 }

@@ -92,10 +92,11 @@ func (g *Group) startRollout(ctx context.Context, file string, o applyOptions) e
 	if err := g.Confirm(ctx, o.yes, text); err != nil {
 		return err
 	}
-	if _, err := f.Seek(0, io.SeekStart); err != nil {
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
 		return err
 	}
-	if err := g.Client().StartSigned(ctx, f); err != nil {
+	if err := g.Client().StartSigned(ctx, io.NewSectionReader(f, 0, size)); err != nil {
 		return refusedRollout(err)
 	}
 	if o.noWait {

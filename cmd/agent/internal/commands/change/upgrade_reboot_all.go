@@ -214,7 +214,7 @@ func (g *Group) signAndStart(ctx context.Context, o allOptions, reports control.
 	if _, err := g.Client().CheckSigned(ctx, envelope); err != nil { // a refusal need not wait for the upload
 		return refusedRollout(err)
 	}
-	if err := g.Client().StartSigned(ctx, &bundle); err != nil {
+	if err := g.Client().StartSigned(ctx, bytes.NewReader(bundle.Bytes())); err != nil {
 		return refusedRollout(err)
 	}
 	return g.awaitSignedRollout(ctx, o.start, request, envelope.ID(), reports)
