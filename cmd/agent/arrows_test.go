@@ -52,7 +52,7 @@ var onlyIn = map[string][]string{
 	"github.com/spf13/cobra": {"bootstrap/etcd", "cmd/agent/internal/action",
 		"cmd/agent/internal/cli", "cmd/agent/internal/clitest", "cmd/agent/internal/commands/backup",
 		"cmd/agent/internal/commands/change", "cmd/agent/internal/commands/clients",
-		"cmd/agent/internal/commands/inspect", "cmd/agent/internal/commands/membership",
+		"cmd/agent/internal/commands/database", "cmd/agent/internal/commands/inspect", "cmd/agent/internal/commands/membership",
 		"cmd/agent/internal/commands/secrets", "cmd/agent/internal/commands/service",
 		"cmd/agent/internal/commands/start", "cmd/agent/internal/program", "cmd/agent/internal/retry"},
 }

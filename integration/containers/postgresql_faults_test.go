@@ -34,6 +34,7 @@ func TestPostgreSQLFaults(t *testing.T) {
 		{"the API's password", (*site).guardTheAPI},
 		{"the superuser's password", (*site).changeThePassword},
 		{"renamed boards", (*site).renameAndCutPower},
+		{"the proxy on the laptop", (*site).followWithTheProxy},
 		{"a failover in a load", (*site).loseThePrimaryInALoad},
 		{"a former primary", (*site).rejoinAfterMuchWAL},
 		{"a stolen lock", (*site).returnWithTheLock},

@@ -16,6 +16,8 @@ var RemoteVerbs = map[string]Needs{
 	"status": {}, "members": {}, "doctor": {}, "events": {}, "etcdctl": {}, "wait": {}, "rollout": {},
 	"explain": {Bound: true}, "logs": {Bound: true}, "page": {true, true}, "report": {Changes: true},
 
+	"postgresql proxy": {},
+
 	"card": {Changes: true}, "install": {Changes: true},
 
 	"profile set": {Changes: true}, "profile apply": {Changes: true}, "profile back": {Changes: true},

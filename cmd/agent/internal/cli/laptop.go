@@ -7,8 +7,10 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/remote"
+	"muster/cmd/agent/internal/via"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/wholefile"
@@ -86,6 +88,24 @@ func (a *App) Reader() wording.Reader {
 func (a *App) ViaVariable() string {
 	host, _ := a.Getenv("MUSTER_VIA")
 	return host
+}
+
+// ViaConfig has the ssh host that the command line or the environment names, if any.
+func (a *App) ViaConfig() (via.Config, error) {
+	host, source := a.Laptop.ViaFlag.Text, "--via"
+	if !a.Laptop.ViaFlag.Given {
+		host, source = a.ViaVariable(), "MUSTER_VIA"
+	}
+	if host != "" && !via.ValidHost(host) {
+		return via.Config{}, exit.Usage("give an alias, a name or an address, with an optional user@",
+			"%s: %q is not a host", source, host)
+	}
+	if via.HasPort(host) {
+		return via.Config{}, exit.Usage(problem.HostHasPort.Remedy(host), "%s: ssh does not take a port in the form %s",
+			source, host)
+	}
+	tmp, _ := a.Getenv("TMPDIR")
+	return via.Config{Host: host, Environ: a.Environ, TempDir: tmp}, nil
 }
 
 // Source identifies the board that answered last; "" is this one.

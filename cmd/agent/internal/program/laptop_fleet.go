@@ -19,7 +19,6 @@ import (
 	"muster/cmd/agent/internal/profilefile"
 	"muster/cmd/agent/internal/remote"
 	"muster/cmd/agent/internal/sudo"
-	"muster/cmd/agent/internal/via"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
@@ -56,7 +55,8 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 	if !l.ProfileFlag.Given {
 		l.ProfileFlag = p.defaultProfile(cmd, args)
 	}
-	if l.ProfileFlag.Text == "" && !l.BoardFlag.Given && !l.ViaFlag.Given {
+	// The proxy has a certificate instead of a profile, and opens its own tunnel.
+	if l.ProfileFlag.Text == "" && !l.BoardFlag.Given && (!l.ViaFlag.Given || command == "proxy") {
 		if p.System != "linux" && !slices.Contains(problem.PortableVerbs, command) {
 			return errNoBoard(cmd)
 		}
@@ -102,8 +102,11 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 			return exit.Usage("give a host, host:port or [IPv6]:port, or leave --board out", "--board %w", err)
 		}
 	}
-	if err := p.chooseVia(&c); err != nil {
+	if c.Via, err = p.ViaConfig(); err != nil {
 		return err
+	}
+	if !l.ViaFlag.Given {
+		c.AnnounceVia = func(host string) { fmt.Fprintf(p.Stderr, "agent: connecting through %s\n", host) }
 	}
 	if dir, err := p.CacheDir(); err == nil {
 		c.CacheDir = filepath.Join(dir, "muster")
@@ -117,25 +120,6 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	return p.usePendingSecrets(command)
-}
-
-// chooseVia passes on the ssh host that the command line or the environment names.
-func (p *Program) chooseVia(c *remote.Config) error {
-	host, source := p.Laptop.ViaFlag.Text, "--via"
-	if !p.Laptop.ViaFlag.Given {
-		host, source = p.ViaVariable(), "MUSTER_VIA"
-		c.AnnounceVia = func(host string) { fmt.Fprintf(p.Stderr, "agent: connecting through %s\n", host) }
-	}
-	if host != "" && !via.ValidHost(host) {
-		return exit.Usage("give an alias, a name or an address, with an optional user@", "%s: %q is not a host", source,
-			host)
-	}
-	if via.HasPort(host) {
-		return exit.Usage(problem.HostHasPort.Remedy(host), "%s: ssh does not take a port in the form %s", source, host)
-	}
-	tmp, _ := p.Getenv("TMPDIR")
-	c.Via = via.Config{Host: host, Environ: p.Environ, TempDir: tmp}
-	return nil
 }
 
 // viaFileOf returns where the ssh host of a profile is remembered, or "" for a pipe.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/via"
 )
 
 // askTime limits one question, with its handshake.
@@ -14,17 +15,18 @@ const askTime = 2 * time.Second
 
 // contacts keeps a connection to each member that answers, so that a question costs a board no handshake.
 type contacts struct {
-	tls  *tls.Config
-	open sync.Map // host:port → *etcd.Contact
+	tls    *tls.Config
+	tunnel *via.Tunnel // may be nil
+	open   sync.Map    // host:port → *etcd.Contact
 }
 
 // ask puts a question to the member at an address.
 func (c *contacts) ask(ctx context.Context, at string, question func(context.Context, *etcd.Contact) error) error {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+	ctx, cancel := context.WithTimeout(ctx, c.tunnel.Allow(askTime))
 	defer cancel()
 	contact, open := c.open.Load(at)
 	if !open {
-		fresh, err := etcd.Connect(ctx, at, c.tls)
+		fresh, err := c.connect(ctx, at)
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/endpoint"
 	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/via"
 )
 
 // cluster identifies one cluster of a fleet. The zero value means that it is not known.
@@ -71,10 +72,14 @@ const Reissue = `run "agent cert issue NAME --out DIR" on a board, and copy that
 // trouble says why no member serves, and what helps. memory is the file that holds the pin.
 func (all answers) trouble(pinned cluster, cert *x509.Certificate, now time.Time, memory string) string {
 	var foreign, refusing, untrusted answer
+	var ssh *via.Error
 	for _, at := range slices.Sorted(maps.Keys(all)) {
 		a := all[at]
 		unverified, _ := errors.AsType[*tls.CertificateVerificationError](a.err)
+		broken, _ := errors.AsType[*via.Error](a.err)
 		switch {
+		case broken != nil:
+			ssh = broken
 		case a.err == nil:
 			foreign = a
 		case errors.Is(a.err, etcd.ErrHungUp):
@@ -100,6 +105,9 @@ func (all answers) trouble(pinned cluster, cert *x509.Certificate, now time.Time
 	case untrusted.at != "":
 		return fmt.Sprintf("%s uses a different secret. If it is a board of this fleet, a secret rotation has "+
 			"invalidated the certificate. To get a new one, %s", untrusted.at, Reissue)
+	case ssh != nil:
+		return fmt.Sprintf("%v. The proxy keeps trying. Check that you can log in to that host with ssh, and that it "+
+			"allows TCP forwarding to the boards", ssh)
 	}
 	return `cannot reach any voter that has a quorum. The proxy keeps trying. Run "agent status" on a board. If the ` +
 		"cluster is healthy, restart the proxy and give a voter's address with --seed"

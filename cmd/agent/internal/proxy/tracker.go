@@ -32,7 +32,7 @@ const (
 type tracker struct {
 	Config
 	cert     *Certificate
-	local    *endpoint.Proxy
+	aimAt    func(endpoint.Members)
 	contacts contacts
 	pinned   atomic.Pointer[pin]
 
@@ -45,8 +45,8 @@ type tracker struct {
 	reported string
 }
 
-func newTracker(c Config, cert *Certificate, local *endpoint.Proxy) *tracker {
-	t := &tracker{Config: c, cert: cert, local: local, contacts: contacts{tls: cert.tls},
+func newTracker(c Config, cert *Certificate, aim func(endpoint.Members)) *tracker {
+	t := &tracker{Config: c, cert: cert, aimAt: aim, contacts: contacts{tls: cert.tls, tunnel: c.Tunnel},
 		memory: readMemory(c.StateDir, cert, c.Log), answers: answers{}, served: time.Now()}
 	t.pinned.Store(new(firstPin(clusterOf(cert.Fleet), hostsOf(cert.Endpoints), t.memory.remembered)))
 	return t
@@ -70,16 +70,24 @@ func (t *tracker) run(ctx context.Context) {
 	asking := map[string]bool{}
 	poll := func(at string) {
 		// The owner may have written the proxy's own address into env.
-		if !asking[at] && at != t.Listen.String() {
+		if !asking[at] && (at != t.Listen.String() || t.Tunnel != nil) {
 			asking[at] = true
 			tasks.Go(func() { send(ctx, answered, t.contacts.poll(ctx, at, *t.pinned.Load())) })
 		}
 	}
 	var lastSearch time.Time // when it ended; zero while one runs
 	startSearch := func(remembered []string) {
+		known := knownPorts(t.cert, t.Seeds, remembered)
+		if t.Tunnel != nil {
+			for _, at := range siteSearch(known, t.answers) {
+				poll(at)
+			}
+			lastSearch = time.Now()
+			return
+		}
 		lastSearch = time.Time{}
 		tasks.Go(func() {
-			search(ctx, t.cert, t.Seeds, remembered, func(at string) { send(ctx, found, at) })
+			search(ctx, t.cert, known, func(at string) { send(ctx, found, at) })
 			send(ctx, searched, time.Now())
 		})
 	}
@@ -143,11 +151,11 @@ func (t *tracker) aim() {
 		maps.DeleteFunc(t.answers, func(_ string, a answer) bool { return a.err != nil }) // they explain only an outage
 	}
 	t.pinned.Store(&next)
-	t.local.Aim(members, patience)
+	t.aimAt(members)
 	if t.serving {
 		t.report(zerolog.InfoLevel, fmt.Sprintf("serving cluster %s through the voters %s", pinned,
 			strings.Join(voters, ", ")))
-	} else if time.Since(t.served) >= patience {
+	} else if time.Since(t.served) >= t.Tunnel.Allow(patience) {
 		t.report(zerolog.ErrorLevel, t.answers.trouble(pinned, t.cert.leaf, time.Now(), t.memory.path))
 	}
 }

@@ -16,9 +16,6 @@ import (
 // NoVia in place of an ssh host means that the fleet is reached directly, and that the remembered host is forgotten.
 const NoVia = "none"
 
-// farTime is added to a time limit if the fleet is behind an ssh host. It allows ten round trips of 600 ms.
-const farTime = 6 * time.Second
-
 // place is where a board may listen. Its host is a name only behind an ssh host, which resolves it.
 type place profiles.Seed
 
@@ -59,12 +56,7 @@ func (f *Fleet) Tunnel() *via.Tunnel {
 }
 
 // Allow extends a time limit that suits a local network, if the fleet is not on one. f may be nil.
-func (f *Fleet) Allow(local time.Duration) time.Duration {
-	if f.Tunnel() == nil {
-		return local
-	}
-	return local + farTime
-}
+func (f *Fleet) Allow(local time.Duration) time.Duration { return f.Tunnel().Allow(local) }
 
 // chooseRoute prefers the host that the command names to the remembered one.
 func (f *Fleet) chooseRoute() {

@@ -46,6 +46,17 @@ func (t *Tunnel) Host() string { return t.config.Host }
 // HostName returns the name or address behind the host's alias, or "" if ssh does not tell.
 func (t *Tunnel) HostName() string { return t.target().name }
 
+// farTime allows ten round trips of 600 ms.
+const farTime = 6 * time.Second
+
+// Allow extends a time limit that suits a local network, unless t is nil.
+func (t *Tunnel) Allow(local time.Duration) time.Duration {
+	if t == nil {
+		return local
+	}
+	return local + farTime
+}
+
 // LogIn waits until the tunnel is ready. If ctx ends first, the login continues for the next caller.
 func (t *Tunnel) LogIn(ctx context.Context) error {
 	_, err := t.ready(ctx)

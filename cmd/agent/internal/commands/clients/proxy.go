@@ -16,6 +16,8 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/logging"
 	"muster/cmd/agent/internal/proxy"
+	"muster/cmd/agent/internal/remote"
+	"muster/cmd/agent/internal/via"
 	"muster/profiles"
 )
 
@@ -33,7 +35,10 @@ DIR was issued for, or to one that has replaced it after a recovery.
 
 TLS is passed through, so each client needs a certificate. The proxy reloads DIR
 when its files change. It keeps its state in --state-dir if that is given, and
-otherwise in the user's cache directory.`,
+otherwise in the user's cache directory.
+
+With --via, the proxy reaches a fleet at another site through one ssh login, and
+logs in again if that breaks. It has no profile, so it does not remember the host.`,
 		Example: `  agent proxy web &
   eval "$(agent proxy web --env sh)"; etcdctl get app/key`,
 		Args: cli.WithUsage(cobra.ExactArgs(1)),
@@ -53,6 +58,10 @@ otherwise in the user's cache directory.`,
 			}
 			// No other address: clients check it against the certificate of whichever board they reach.
 			c.Listen = netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), uint16(port))
+			site, err := g.ViaConfig()
+			if err != nil {
+				return err
+			}
 			if format != "" {
 				return g.printProxyEnv(format, c.Listen, cert)
 			}
@@ -62,9 +71,17 @@ otherwise in the user's cache directory.`,
 			} else if cache, err := g.CacheDir(); err == nil {
 				c.StateDir = filepath.Join(cache, "muster")
 			}
+			if site.Host != "" && site.Host != remote.NoVia {
+				site.Starts = func() { c.Log.Info().Msg("connecting through " + site.Host) }
+				site.Notify = func(text string) { c.Log.Warn().Msg(text) }
+				c.Tunnel = via.New(site)
+				defer c.Tunnel.Close()
+			}
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
-			if err := proxy.Run(ctx, c, cert); err != nil {
+			if err := proxy.Run(ctx, c, cert); errors.As(err, new(*via.Error)) {
+				return exit.New(exit.NoAgent, err, exit.RemoteRemedy(err))
+			} else if err != nil {
 				return exit.New(exit.Failed, err, "choose another --port, or stop the program that uses this port. "+
 					"If this computer is a board, it does not need the proxy")
 			}
@@ -78,6 +95,7 @@ otherwise in the user's cache directory.`,
 	cmd.Flags().IntVar(&port, "port", 2379, "the `PORT` to listen on")
 	cmd.Flags().StringArrayVar(&c.Seeds, "seed", nil,
 		"an additional `HOST` at which to look for a voter (can be repeated)")
+	cmd.Flags().Var(&g.Laptop.ViaFlag, "via", "reach the boards through this ssh `HOST`, or \"none\" (default: $MUSTER_VIA)")
 	return cmd
 }
 

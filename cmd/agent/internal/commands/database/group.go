@@ -24,6 +24,7 @@ board and from another computer, and need no PostgreSQL programs there.`,
 		Example: "  agent postgresql dump shop.sql.gz",
 	})
 	cmd.AddCommand(g.promoteCommand())
+	cmd.AddCommand(g.proxyCommand())
 	cmd.AddCommand(g.serviceCommands()...)
 	return []*cobra.Command{cmd}
 }
