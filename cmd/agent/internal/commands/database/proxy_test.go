@@ -21,8 +21,8 @@ import (
 
 var sqlAddresses = map[string]string{"a": "127.0.36.1", "b": "127.0.36.2"}
 
-// withPrimary is a status in which the named boards are online. The primary "" is none, and "?" is unknown.
-func withPrimary(name string, online ...string) control.Status {
+// statusWith is a status in which the named boards are online. The primary "" is none, and "?" is unknown.
+func statusWith(name string, online ...string) control.Status {
 	s := control.Status{PostgreSQL: &decision.Summary{Exists: true}}
 	if name != "?" {
 		s.PostgreSQL.Writable = new(name != "")
@@ -39,25 +39,25 @@ func withPrimary(name string, online ...string) control.Status {
 
 func TestPrimaryAfterEachStatus(t *testing.T) {
 	type statuses = []control.Status
-	none, unknown := withPrimary("", "a", "b"), withPrimary("?", "a", "b")
+	none, unknown := statusWith("", "a", "b"), statusWith("?", "a", "b")
 	restarted := unknown
 	restarted.PostgreSQL = nil
 	for name, c := range map[string]struct {
 		seen statuses // at intervals of primaryGrace
 		want string
 	}{
-		"a switchover":                 {statuses{withPrimary("b", "a", "b")}, "b"},
-		"a successor without address":  {statuses{withPrimary("b", "a")}, ""},
+		"a switchover":                 {statuses{statusWith("b", "a", "b")}, "b"},
+		"a successor without address":  {statuses{statusWith("b", "a")}, ""},
 		"no primary for a moment":      {statuses{none}, "a"},
 		"no primary for long":          {statuses{none, none}, ""},
-		"no primary twice":             {statuses{none, withPrimary("a", "a"), none}, "a"},
+		"no primary twice":             {statuses{none, statusWith("a", "a"), none}, "a"},
 		"etcd has no quorum":           {statuses{unknown, unknown}, "a"},
 		"the agent has not looked yet": {statuses{restarted, restarted}, "a"},
-		"lost with etcd's quorum":      {statuses{withPrimary("?", "b"), withPrimary("?", "b")}, ""},
-		"a primary after an outage":    {statuses{none, none, unknown, withPrimary("b", "b")}, "b"},
+		"lost with etcd's quorum":      {statuses{statusWith("?", "b"), statusWith("?", "b")}, ""},
+		"a primary after an outage":    {statuses{none, none, unknown, statusWith("b", "b")}, "b"},
 	} {
 		now := time.Now()
-		p := primary{}.after(withPrimary("a", "a", "b"), now)
+		p := primary{}.after(statusWith("a", "a", "b"), now)
 		for _, s := range c.seen {
 			now = now.Add(primaryGrace)
 			p = p.after(s, now)
@@ -90,7 +90,7 @@ func TestProxyFollowsThePrimary(t *testing.T) {
 	serveName(t, "a")
 	serveName(t, "b")
 	a := newTestApp(t)
-	agent := agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{withPrimary("", "a", "b")}})
+	agent := agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{statusWith("", "a", "b")}})
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	wait := a.Start(ctx, t, "postgresql", "proxy", "--listen", "localhost:0")
@@ -112,9 +112,9 @@ func TestProxyFollowsThePrimary(t *testing.T) {
 		}
 	}
 	early := session()
-	agent.Says(withPrimary("a", "a", "b"))
+	agent.Says(statusWith("a", "a", "b"))
 	reads(early, "a\n", nil)
-	agent.Says(withPrimary("b", "a", "b"))
+	agent.Says(statusWith("b", "a", "b"))
 	reads(early, "", io.EOF)
 	late := session()
 	reads(late, "b\n", nil)
