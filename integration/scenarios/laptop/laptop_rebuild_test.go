@@ -69,7 +69,7 @@ func TestLaptop_RebuildBringsBackSettings(t *testing.T) {
 	if strings.Contains(status, "All is well") {
 		t.Error("the status of boards without a cluster says that all is well")
 	}
-	command := strings.Replace(o.hinted(fleet.Unwrapped(status), "agent recover "), "FILE", "lab.db", 1)
+	command := strings.Replace(o.hinted(fleet.Unwrapped(status), "agent recover "), "FOLDER", "lab.db", 1)
 	said := o.types(command+" --check", 0, "backup.to", "/mnt/backup", "alert.ping", "1GiB")
 	if shown := o.types("agent profile show $P", 0); strings.Contains(shown, "/mnt/backup") {
 		t.Error("--check has changed the settings")

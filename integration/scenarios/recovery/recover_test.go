@@ -107,6 +107,10 @@ func TestRecover_FromASnapshot(t *testing.T) {
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	f.Eventually("a key is written", f.Accepts(c.Leader, "key", "value"))
 	keeper := c.Standbys[0]
+	const reports = "/cards/postgresql/dumps/"
+	ownReport := reports + keeper.Hostname
+	f.Eventually("a board reports", f.Accepts(c.Leader, ownReport, "saved"))
+	f.Eventually("so did one that no longer exists", f.Accepts(c.Leader, reports+"former", "saved"))
 	name, _, _ := strings.Cut(f.Must(keeper, "agent", "snapshot", "save"), ":")
 	if _, why, code := keeper.Exec(t.Context(), "agent", "recover", "--from", name, "--yes"); code != 5 ||
 		!strings.Contains(why, "has a quorum") {
@@ -125,6 +129,9 @@ func TestRecover_FromASnapshot(t *testing.T) {
 	t.Log(f.Must(keeper, "agent", "recover", "--from", name, "--yes"))
 	c = f.AwaitRoles("three voters and a standby", f.Boards(), outside.Settled(3, 1))
 	f.MustHold(c.Leader, "key", "value")
+	if left := f.Must(c.Leader, "agent", "etcdctl", "get", "--keys-only", "--prefix", reports); strings.TrimSpace(left) != ownReport {
+		t.Errorf("the reports are %q, want only %s", left, ownReport)
+	}
 	f.SameData(c.Leader)
 }
 
