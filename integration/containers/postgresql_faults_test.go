@@ -222,6 +222,9 @@ func (s *site) returnOnATwinTimeline() {
 		must(s.t, b, "systemctl", "start", "patroni")
 		s.awaitReport(b, "there is no primary")
 	}
+	awaitShell(s.t, replicas[0], "runuser -u postgres -- psql -c 'SELECT 1'") // Patroni writes the rules before that start
+	// As with a full disk, the new primary will let the former one stream, but refuse its other logins.
+	s.editRules(replicas[0], "1i host all all "+former.Address()+"/32 reject")
 	promote := promoteCommand + s.name(replicas[0]) + " --yes"
 	s.mayLose = true
 	mustContain(s.t, s.repeat(promote), "behind the last primary", "is now the primary")
@@ -229,10 +232,9 @@ func (s *site) returnOnATwinTimeline() {
 	if current := s.repeat(s.db.command(timeline)); current != abandoned {
 		s.t.Fatalf("the timelines are %s and %s", abandoned, current)
 	}
-	// As with a full disk, the new primary lets the former one stream, but refuses its other logins.
-	s.editRules(replicas[0], "1i host all all "+former.Address()+"/32 reject")
 	must(s.t, former, "systemctl", "start", "patroni")
 	s.awaitReport(former, "both have been promoted")
+	must(s.t, replicas[0], "sh", "-c", "grep '/32 reject$' /var/lib/postgresql/*/patroni/pg_hba.conf")
 	s.editRules(replicas[0], `/\/32 reject$/d`)
 	s.mustBeWhole("the return of the former primary")
 	newest := s.repeat(s.db.command("SELECT max(n) FROM numbers"))

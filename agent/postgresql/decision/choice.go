@@ -20,6 +20,8 @@ type Choice struct {
 	Behind  *uint64  `json:"behind"`
 	Newer   []string `json:"newer"`   // the online boards that have more WAL
 	Offline []string `json:"offline"` // the boards that may have more
+	// Checkpoint is true if Time and Newer go by its last checkpoint, because its database is not running.
+	Checkpoint bool `json:"checkpoint,omitempty"`
 }
 
 // ChoiceKeys are the keys that [Choose] reads.
@@ -41,8 +43,11 @@ func Choose(f Fleet, k Keys, word string) (Choice, Transaction, problem.Problem)
 	}
 	r := b.current()
 	newer := j.where(func(o Board) bool { return r.Position != Position{} && o.current().Position.compare(r.Position) > 0 })
-	choice := Choice{Board: b.Name, Time: r.Time, Behind: k.behind(r.Position), Newer: namesOf(newer),
+	choice := Choice{Board: b.Name, Time: r.Time, Checkpoint: r.Checkpoint, Newer: namesOf(newer),
 		Offline: namesOf(j.where(func(o Board) bool { return !o.Online }))}
+	if !r.Checkpoint {
+		choice.Behind = k.behind(r.Position)
+	}
 	return choice, Transaction{Unchanged: []string{LeaderKey}, Put: map[string]string{promoteKey: b.Name}}, problem.Problem{}
 }
 

@@ -22,6 +22,8 @@ func TestChoose(t *testing.T) {
 		"the record is a snapshot's": {all(lost, brokenSeal), "me", unknown, ""},
 		"there is no record":         {all(lost, key(statusKey, "")), "me", unknown, ""},
 		"it has missed a failover":   {all(lost, key(HistoryKey, `[[1,600,"why"]]`)), "me", unknown, ""},
+		"its database is not running": {all(lost, noServer, func(f *Facts) { reports("a", after(*f, 0).Report)(f) }), "me",
+			unknown + `,"newer":["you"],"offline":["boss"],"checkpoint":true`, ""},
 		"it runs 0.6.0": {all(lost, key(ProgressPrefix+"c", "done"), board("c", func(b *Board) { b.Report = nil })), "you",
 			unknown + `,"newer":[]`, ""},
 

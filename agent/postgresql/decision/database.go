@@ -138,6 +138,7 @@ func (p *pass) awaitPrimary(d Directory) {
 		d.Time = cmp.Or(p.Server.Time, d.Time)
 	}
 	p.plan.Report.Position, p.plan.Report.Time = d.Position, d.Time
+	p.plan.Report.Checkpoint = p.Server == nil
 	switch rivals, known := p.otherPrimaries(); {
 	case !p.isOwnersChoice():
 		p.plan.note = "there is no primary. This board has the database " + extent(d) +

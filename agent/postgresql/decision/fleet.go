@@ -112,6 +112,8 @@ type Report struct {
 	Position Position `json:"position,omitzero"`
 	// Time is about when the last commit before Position was made, in the board's own words.
 	Time string `json:"time,omitempty"`
+	// Checkpoint is true if the database is not running. Position is then its last checkpoint, and it may have more WAL.
+	Checkpoint bool `json:"checkpoint,omitempty"`
 	// Trouble says why a replica does not stream, or why a primary does not take writes.
 	Trouble string `json:"trouble,omitempty"`
 	// Needs is set if the board cannot end that trouble by itself.

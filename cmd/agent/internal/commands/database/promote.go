@@ -104,6 +104,9 @@ func describeChoice(c decision.Choice) string {
 	if len(c.Newer) > 0 {
 		lines = append(lines, "Warning: there is newer data on "+plain.List(c.Newer, named)+".")
 	}
+	if c.Checkpoint {
+		lines = append(lines, "Its database is not running yet, so that goes by its last checkpoint, and it may have more.")
+	}
 	if len(c.Offline) > 0 {
 		lines = append(lines, "Offline, and possibly with newer data: "+plain.List(c.Offline, named)+".")
 	}

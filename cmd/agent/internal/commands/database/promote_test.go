@@ -67,6 +67,7 @@ func TestDescribeChoice(t *testing.T) {
 		"not known how far behind":       {},
 		"may lack its last seconds":      {Behind: new(uint64(0))},
 		"at least 200 bytes of WAL":      {Behind: new(uint64(200))},
+		"its last checkpoint":            {Checkpoint: true},
 		"from about Friday":              {Time: "Friday"},
 		"there is newer data on pi-3":    {Newer: []string{"pi-3"}},
 		"possibly with newer data: pi-1": {Offline: []string{"pi-1"}},
