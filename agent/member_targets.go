@@ -53,7 +53,7 @@ func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 		Every:   f.profile.Backup.Every,
 		Keepers: f.profile.Backup.Keepers, To: f.profile.Backup.To, Name: b.host, Target: t,
 		Board: b.record.ID, Monitor: f.monitor, RunDir: b.config.RunDir,
-		Fleet:  backup.FleetOf(b.state),
+		Fleet: backup.FleetOf(b.state), Database: f.database.Dumps(),
 		Member: b.disk.Member, Server: f.certificates.server(b.memory), TLS: f.profile.Etcd.TLS,
 		Profile: f.profile, Settings: f.settings, Origin: f.origin(b), Generation: generation(b.state.Plan),
 		Issuer: &f.issuer})

@@ -69,7 +69,7 @@ func (a *Agent) fleetProblems() (all []problem.Problem) {
 	all = append(all, f.departures.Read().EjectedDown(b.state)...)
 	all = append(all, f.pinger.Problem(b.state))
 	all = append(all, f.database.Verdict().Problems...)
-	if dump := f.database.OverdueDump(); dump != "" {
+	if dump := f.database.Dumps().Overdue; dump != "" && !f.backups.DumpsOutsideCards() {
 		all = append(all, problem.DumpOverdue.Found(problem.DumpOverdue.Brief+": "+displayable(dump)))
 	}
 	if f.profile.Boards == 1 && len(b.state.Peers) == 0 {

@@ -21,6 +21,32 @@ type BackupAge struct {
 	// OutOfReach is the name of the offline board that has the newest verified snapshot. It is set only if no online
 	// board has a verified snapshot.
 	OutOfReach string `json:"out_of_reach,omitempty"`
+	// Dump is nil unless Muster has set PostgreSQL up.
+	Dump *DumpAge `json:"dump,omitempty"`
+}
+
+// DumpAge says how recent the dumps of PostgreSQL are. A dump has no revision, so only its Age says whether there is one.
+type DumpAge struct {
+	Newest Freshness `json:"newest"` // on a board or elsewhere
+	Copy   Freshness `json:"copy"`   // the newest one outside the boards
+	Export Freshness `json:"export"` // as in [BackupAge]
+}
+
+// String describes the newest dump and its newest external copy, in whole minutes.
+func (d *DumpAge) String() string {
+	if d == nil {
+		return ""
+	}
+	last := func(what string, f Freshness) string {
+		switch {
+		case f.Age == nil:
+			return "no " + what + " yet"
+		case *f.Age < 60:
+			return "last " + what + " just now"
+		}
+		return "last " + what + " " + minutes(*f.Age) + " ago"
+	}
+	return last("dump", d.Newest) + ", " + last("external copy", d.Copy)
 }
 
 // Freshness describes the newest backup of one kind. All times are in seconds.

@@ -99,6 +99,9 @@ func Handler(a Agent) *http.ServeMux {
 	if p, ok := a.(SnapshotPacker); ok {
 		handleSnapshotOffers(mux, p)
 	}
+	if d, ok := a.(Dumper); ok {
+		handleDumps(mux, d)
+	}
 	if d, ok := a.(Deleter); ok {
 		handleDelete(mux, d)
 	}

@@ -211,6 +211,10 @@ func (f figures) backups(gauge sample) {
 	known("copy_age_seconds", "Age of the newest external copy of a snapshot.", b.Copy.Age)
 	known("copy_lag_seconds", "Age of the oldest change that is not yet in an external copy.", b.Copy.Lag)
 	known("copy_lag_limit_seconds", "Value of muster_copy_lag_seconds above which an external copy is overdue.", b.Copy.Limit)
+	if b.Dump != nil {
+		known("postgresql_dump_age_seconds", "Age of the newest dump of PostgreSQL.", b.Dump.Newest.Age)
+		known("postgresql_copy_age_seconds", "Age of the newest external copy of a dump of PostgreSQL.", b.Dump.Copy.Age)
+	}
 }
 
 // counts are the figures of the whole fleet.

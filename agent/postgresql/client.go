@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"time"
@@ -24,20 +25,28 @@ func NewClient() Client {
 	}}}
 }
 
-// call waits for as long as ctx allows.
-func (c Client) call(ctx context.Context, method, path string, body []byte) (state State, err error) {
-	request, err := http.NewRequestWithContext(ctx, method, "http://postgresql"+path, bytes.NewReader(body))
+// send waits for as long as ctx allows.
+func (c Client) send(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, method, "http://postgresql"+path, body)
 	if err != nil {
-		return state, err
+		return nil, err
 	}
 	response, err := c.transport.RoundTrip(request)
 	if err != nil {
-		return state, fmt.Errorf("the service muster-postgresql does not answer: %w", err)
+		return nil, fmt.Errorf("the service muster-postgresql does not answer: %w", err)
+	}
+	if response.StatusCode != http.StatusOK {
+		return nil, failure(response)
+	}
+	return response, nil
+}
+
+func (c Client) call(ctx context.Context, method, path string, body []byte) (state State, err error) {
+	response, err := c.send(ctx, method, path, bytes.NewReader(body))
+	if err != nil {
+		return state, err
 	}
 	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return state, errors.New("the service muster-postgresql has answered " + response.Status)
-	}
 	return state, json.NewDecoder(http.MaxBytesReader(nil, response.Body, 64<<10)).Decode(&state)
 }
 

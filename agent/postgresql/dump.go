@@ -4,43 +4,99 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
+	"net/http"
 	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/klauspost/compress/gzip"
 
+	"muster/agent/dumps"
+	"muster/agent/postgresql/decision"
 	"muster/internal/linux"
-	"muster/internal/quote"
 )
 
-const (
-	dumpHeader = "-- Database system identifier: "
-	// pieceSize is how much of a dump is synced at a time. Syncing a whole dump at once would stop etcd's writes on a slow
-	// card, and Patroni would demote the primary. Many small synced writes would wear the card.
-	pieceSize = 256 << 10
-)
+// pieceSize is how much of a dump is synced at a time. Syncing a whole dump at once would stop etcd's writes on a slow
+// card, and Patroni would demote the primary. Many small synced writes would wear the card.
+const pieceSize = 256 << 10
 
 var errTooLarge = errors.New("the dump is too large")
 
-// writeDump runs a command that prints SQL, and writes that to a new file, compressed and in at most limit bytes.
-func writeDump(ctx context.Context, command []string, database, path string, limit int64) (hasRows bool, err error) {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
+// dump is one that has not begun yet.
+type dump struct {
+	dumps.Header
+	replica bool
+	command func(context.Context) *tool // prints the SQL
+}
+
+const dumpQuery = `SELECT json_build_object(
+	'identifier', (pg_control_system()).system_identifier::text,
+	'replica', pg_is_in_recovery(),
+	'loading', ` + isLoading + `,
+	'position', CASE WHEN pg_is_in_recovery() THEN json_build_object(
+			'timeline', greatest((pg_control_checkpoint()).timeline_id, (SELECT received_tli FROM pg_stat_wal_receiver)),
+			'end', pg_last_wal_replay_lsn() - '0/0')
+		ELSE json_build_object(
+			'timeline', ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int,
+			'end', pg_current_wal_lsn() - '0/0') END)`
+
+// prepareDump fails if a server's data would make a misleading backup. origin is that of [decision.Fleet].
+func prepareDump(ctx context.Context, from target, origin json.RawMessage) (d dump, err error) {
+	conn, err := from.connect(ctx, "postgres", "")
 	if err != nil {
-		return false, err
+		return d, err
 	}
-	defer file.Close()
-	ctx, cancel := context.WithCancel(ctx)
+	defer conn.Close(ctx)
+	asking, cancel := context.WithTimeout(ctx, 6*queryTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	var complaints strings.Builder
-	cmd.Stderr = &complaints
-	cmd.WaitDelay = queryTimeout
+	server, err := queryJSON[decision.Server](asking, conn, dumpQuery)
+	switch {
+	case err != nil:
+		return d, err
+	case server.Loading:
+		return d, errors.New("the database is incomplete, because the load of a dump has not finished")
+	case server.Replica && isFarBehind(ctx):
+		return d, errors.New("PostgreSQL on this board is far behind the primary")
+	}
+	d = dump{Database: server.Identifier, Taken: time.Now().UTC().Truncate(time.Second), Position: server.Position,
+		replica: server.Replica}
+	d.command = func(ctx context.Context) *tool { return from.tool(ctx, "pg_dumpall", "", "--lock-wait-timeout=10min") }
+	_ = json.Unmarshal(origin, &d.Origin) // there is none until the agent has spoken
+	return d, nil
+}
+
+func queryJSON[T decision.Server | decision.Contents](ctx context.Context, conn *pgconn.PgConn, statement string) (value T, err error) {
+	text, err := query(ctx, conn, statement)
+	if err != nil {
+		return value, err
+	}
+	return value, json.Unmarshal([]byte(text), &value)
+}
+
+// isFarBehind keeps the dump of an outdated replica from looking like today's data.
+func isFarBehind(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	request, _ := http.NewRequestWithContext(ctx, http.MethodOptions, "http://127.0.0.1:"+apiPort+"/read-only?lag=100MB", nil)
+	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+	if err != nil {
+		return false // without Patroni, any dump is better than none
+	}
+	response.Body.Close()
+	return response.StatusCode == http.StatusServiceUnavailable
+}
+
+// write writes the compressed dump. After a failure it leaves out gzip's ending, so that nobody takes it for whole.
+func (d dump) write(ctx context.Context, to io.Writer) (hasRows bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, dumpLimit)
+	defer cancel()
+	cmd := d.command(ctx)
 	sql, err := cmd.StdoutPipe()
 	if err != nil {
 		return false, err
@@ -48,18 +104,32 @@ func writeDump(ctx context.Context, command []string, database, path string, lim
 	if err := cmd.Start(); err != nil {
 		return false, err
 	}
-	pieces := inPieces(file, func() error { return linux.SyncData(file) }, limit)
-	compressed := gzip.NewWriter(pieces)
-	hasRows, err = filterDump(compressed, io.MultiReader(strings.NewReader(dumpHeader+database+"\n"), sql))
+	compressed := gzip.NewWriter(to)
+	hasRows, err = filterDump(compressed, io.MultiReader(strings.NewReader(d.String()), sql), nil)
 	if err != nil {
 		cancel()
+		sql.Close()    // this also ends the pg_dump that pg_dumpall has started
 		_ = cmd.Wait() // it was ended on purpose
 		return false, err
 	}
-	if err := cmd.Wait(); err != nil {
-		return false, fmt.Errorf("%w: %s", err, quote.Cut(strings.Join(strings.Fields(complaints.String()), " "), 300))
+	if err := cmd.wait(); err != nil {
+		return false, err
 	}
-	return hasRows, errors.Join(compressed.Close(), pieces.Flush(), file.Close())
+	return hasRows, compressed.Close()
+}
+
+// save writes the dump to a new file, in at most limit bytes.
+func (d dump) save(ctx context.Context, path string, limit int64) (hasRows bool, err error) {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
+	if err != nil {
+		return false, err
+	}
+	defer file.Close()
+	pieces := inPieces(file, func() error { return linux.SyncData(file) }, limit)
+	if hasRows, err = d.write(ctx, pieces); err != nil {
+		return false, err
+	}
+	return hasRows, errors.Join(pieces.Flush(), file.Close())
 }
 
 // inPieces returns a writer that syncs each piece, and fails once the room is used up.
@@ -90,17 +160,22 @@ func (w *pieceWriter) Write(data []byte) (int, error) {
 // about the temporary one.
 var ownRoles = regexp.MustCompile(`^(CREATE|ALTER) ROLE ((postgres|replicator)(;| WITH )|` + repairRole + `[; ])`)
 
-// filterDump copies pg_dumpall's output without those statements, and reports whether any table has a row.
-func filterDump(to io.Writer, from io.Reader) (hasRows bool, err error) {
+// filterDump copies pg_dumpall's output without those statements, and reports whether any table has a row. It
+// also leaves out the creation of the existing roles, whose names are quoted as in SQL.
+func filterDump(to io.Writer, from io.Reader, existing []string) (hasRows bool, err error) {
 	lines := bufio.NewReaderSize(from, 64<<10)
 	inRoles, inCopy, atStart := true, false, true
+	isLeftOut := func(line []byte) bool {
+		return ownRoles.Match(line) ||
+			slices.ContainsFunc(existing, func(role string) bool { return string(line) == "CREATE ROLE "+role+";\n" })
+	}
 	for !hasRows {
 		line, err := lines.ReadSlice('\n')
 		if err != nil && err != io.EOF && err != bufio.ErrBufferFull {
 			return false, err
 		}
 		inRoles = inRoles && !(atStart && bytes.HasPrefix(line, []byte(`\connect `)))
-		if !inRoles || !atStart || !ownRoles.Match(line) {
+		if !inRoles || !atStart || !isLeftOut(line) {
 			if _, err := to.Write(line); err != nil {
 				return false, err
 			}

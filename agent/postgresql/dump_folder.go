@@ -1,15 +1,13 @@
 package postgresql
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
-	"github.com/klauspost/compress/gzip"
-
+	"muster/agent/dumps"
 	"muster/internal/durable"
 )
 
@@ -19,9 +17,10 @@ const (
 	previousDump   = "previous.sql.gz"
 	largestDump    = "largest.sql.gz"
 	unfinishedDump = "unfinished"
-	triedMark      = "tried"   // its time is that of the last attempt which is not worth repeating that day
-	noRowsMark     = "no-rows" // its time is that of the last attempt which found nothing to save
-	failedMark     = "failed"  // has the outcome of the last attempt, if that has failed
+	triedMark      = "tried"     // its time is that of the last attempt which is not worth repeating that day
+	noRowsMark     = "no-rows"   // its time is that of the last attempt which found nothing to save
+	tooLargeMark   = "too-large" // exists while the dump does not fit on the card; its time is that of the last attempt
+	failedMark     = "failed"    // has the outcome of the last attempt, if that has failed
 )
 
 // dumpFolder is the folder with a board's dumps.
@@ -43,7 +42,7 @@ func (f dumpFolder) mark(name, text string) error {
 
 // keep makes the unfinished dump the newest one, and says what the folder now has.
 func (f dumpFolder) keep(database string) (string, error) {
-	if exists(f.path(newestDump)) && f.header(newestDump) != dumpHeader+database+"\n" {
+	if exists(f.path(newestDump)) && f.databaseOf(newestDump) != database {
 		if err := f.keepEarlierDatabase(); err != nil {
 			return "", err
 		}
@@ -63,19 +62,25 @@ func (f dumpFolder) keep(database string) (string, error) {
 	return fmt.Sprintf("saved %d bytes; the largest dump has %d", f.size(newestDump), f.size(largestDump)), nil
 }
 
-// header returns a dump's first line, or "" if it cannot be read.
-func (f dumpFolder) header(name string) string {
+// databaseOf returns the identifier in a dump, or "" if it has none or cannot be read.
+func (f dumpFolder) databaseOf(name string) string {
 	file, err := os.Open(f.path(name))
 	if err != nil {
 		return ""
 	}
 	defer file.Close()
-	sql, err := gzip.NewReader(file)
-	if err != nil {
-		return ""
+	header, _, _ := dumps.Open(file)
+	return header.Database
+}
+
+// daily describes the newest dump. hasRows is false until an attempt has found rows or has failed.
+func (f dumpFolder) daily() (d dumps.Daily, hasRows bool) {
+	if d.Made = modified(f.path(tooLargeMark)); d.Made.IsZero() {
+		d.Made = modified(f.path(newestDump))
+	} else {
+		d.TooLarge = true
 	}
-	line, _ := bufio.NewReader(sql).ReadSlice('\n')
-	return string(line)
+	return d, exists(f.path(failedMark)) || d.Made.After(modified(f.path(noRowsMark)))
 }
 
 // keepEarlierDatabase is for a fleet that has started over. The dumps so far may be all that is left of the old database.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"os"
 	"strings"
 	"time"
@@ -42,7 +41,8 @@ func (d *dumper) run(ctx context.Context, s *shared, now <-chan os.Signal) {
 		case <-time.After(pause + rand.N(dumpJitter)):
 		}
 		if d.isEnabled() && d.dir.isDue(time.Now()) && s.current().Report.State != decision.Stopped {
-			d.attempt(ctx, s.current().Report)
+			d.attempt(ctx, s)
+			s.wake.Send()
 		}
 	}
 }
@@ -55,11 +55,11 @@ func (f dumpFolder) isDue(now time.Time) bool {
 	return now.Sub(tried) >= day-dumpJitter || tried.After(now)
 }
 
-func (d *dumper) attempt(ctx context.Context, r decision.Report) {
+func (d *dumper) attempt(ctx context.Context, s *shared) {
 	c, err := readConfig()
 	outcome := ""
 	if err == nil {
-		outcome, err = d.dump(ctx, c, r.Database)
+		outcome, err = d.dump(ctx, c, s)
 	}
 	_ = durable.Remove(d.dir.path(unfinishedDump)) // the next attempt reports a failure
 	if ctx.Err() != nil {
@@ -74,11 +74,13 @@ func (d *dumper) attempt(ctx context.Context, r decision.Report) {
 	d.log.Info().AnErr("error", errors.Join(err, publishOutcome(ctx, c, outcome))).Msg("the daily dump was " + outcome)
 }
 
-func (d *dumper) dump(ctx context.Context, c *config, database string) (outcome string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, dumpLimit)
-	defer cancel()
-	if database == "" || isFarBehind(ctx) {
-		return "", errors.New("PostgreSQL on this board is not running, or is far behind the primary")
+func (d *dumper) dump(ctx context.Context, c *config, s *shared) (outcome string, err error) {
+	if s.current().Report.Database == "" {
+		return "", errors.New("PostgreSQL on this board is not running")
+	}
+	dump, err := prepareDump(ctx, localTarget(c), s.origin())
+	if err != nil {
+		return "", err
 	}
 	// After a power cut, this may be a second name of a finished dump.
 	if err := durable.Remove(d.dir.path(unfinishedDump)); err != nil {
@@ -88,36 +90,27 @@ func (d *dumper) dump(ctx context.Context, c *config, database string) (outcome 
 	if err != nil {
 		return "", err
 	}
-	// Three dumps and an unfinished one take at most a quarter of the disk, and never make the primary refuse writes.
-	limit := max(min(disk.Size/16, (disk.Free-disk.Floor())/2), 0)
-	hasRows, err := writeDump(ctx, []string{"nice", "-n", "19", c.program("pg_dumpall"), "--lock-wait-timeout=10min"},
-		database, d.dir.path(unfinishedDump), limit)
+	// Three dumps and an unfinished one take at most a quarter of the disk.
+	limit := min(disk.Size/16, disk.Spare())
+	hasRows, err := dump.save(ctx, d.dir.path(unfinishedDump), limit)
 	switch {
 	case errors.Is(err, errTooLarge):
-		_ = d.dir.mark(triedMark, "") // without it, the next attempt only comes earlier
-		return "", fmt.Errorf("the dump needs more than the %d bytes that this card can spare; use pg_dumpall on another computer", limit)
+		_ = durable.Remove(d.dir.path(unfinishedDump)) // the marks may need its room
+		return "", errors.Join(fmt.Errorf("the dump needs more than the %d bytes that this card can spare, so it can only "+
+			"go to backup.to or to another computer", limit), d.dir.mark(tooLargeMark, ""), d.dir.mark(triedMark, ""))
 	case err != nil:
 		return "", err
-	case !hasRows:
+	}
+	if err := durable.Remove(d.dir.path(tooLargeMark)); err != nil {
+		return "", err
+	}
+	if !hasRows {
 		return "not saved: the databases have no rows", d.dir.mark(noRowsMark, "")
 	}
-	if outcome, err = d.dir.keep(database); err != nil {
+	if outcome, err = d.dir.keep(dump.Database); err != nil {
 		return "", err
 	}
 	return outcome, d.dir.mark(triedMark, "")
-}
-
-// isFarBehind keeps the dump of an outdated replica from looking like today's data.
-func isFarBehind(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
-	defer cancel()
-	request, _ := http.NewRequestWithContext(ctx, http.MethodOptions, "http://127.0.0.1:"+apiPort+"/read-only?lag=100MB", nil)
-	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
-	if err != nil {
-		return false // without Patroni, any dump is better than none
-	}
-	response.Body.Close()
-	return response.StatusCode == http.StatusServiceUnavailable
 }
 
 func publishOutcome(ctx context.Context, c *config, outcome string) error {

@@ -1,6 +1,7 @@
 package postgresql
 
 import (
+	"context"
 	"errors"
 	"os"
 	"os/exec"
@@ -20,10 +21,12 @@ func TestFilterDump(t *testing.T) {
 		"no rows":                {roles + "CREATE ROLE postgres2;\n\\connect a\nCOPY t (a) FROM stdin;\n\\.\n", roles, false},
 		"rows":                   {roles + "\\connect a\nCOPY t (a) FROM stdin;\n" + long + long + "\n\\.\n", roles, true},
 		"rows that look like it": {"\\connect a\nCOPY t (a) FROM stdin;\n" + roles + "\\.\n", "", true},
+		"roles that exist": {"CREATE ROLE app;\nCREATE ROLE \"App\";\nALTER ROLE app WITH LOGIN;\nCREATE ROLE apple;\n",
+			"CREATE ROLE app;\nCREATE ROLE \"App\";\n", false},
 		"the end of a long line": {long + roles[:22], "", false},
 	} {
 		var out strings.Builder
-		hasRows := must(filterDump(&out, strings.NewReader(c.dump)))
+		hasRows := must(filterDump(&out, strings.NewReader(c.dump), []string{`"App"`, "app"}))
 		if hasRows != c.hasRows || out.String() != strings.Replace(c.dump, c.dropped, "", 1) {
 			t.Errorf("%s: has rows: %t, and gives %.200q", name, hasRows, out.String())
 		}
@@ -31,8 +34,10 @@ func TestFilterDump(t *testing.T) {
 }
 
 func dumpOf(t *testing.T, f dumpFolder, database, script string, limit int64) error {
-	_, err := writeDump(t.Context(), []string{"sh", "-c", "echo 'COPY notes FROM stdin;'; " + script}, database,
-		f.path(unfinishedDump), limit)
+	d := dump{Database: database, command: func(ctx context.Context) *tool {
+		return newTool(ctx, "sh", "-c", `printf -- '--\n-- PostgreSQL database cluster dump\nCOPY notes FROM stdin;\n'; `+script)
+	}}
+	_, err := d.save(t.Context(), f.path(unfinishedDump), limit)
 	return err
 }
 
@@ -68,7 +73,7 @@ func TestWhichDumpsAreKept(t *testing.T) {
 	// The scripts of early releases wrote no identifier.
 	must(exec.Command("sh", "-c", `echo row a | gzip >"$0"`, f.path(newestDump)).Output())
 	for _, step := range []struct{ database, row, newest, previous, largest, kept string }{
-		{"1", "b-is-the-largest", "b", "", "b", "a"},
+		{"1", "b-is-the-largest-by-0123456789", "b", "", "b", "a"},
 		{"1", "c", "c", "b", "b", "a"},
 		{"1", "d", "d", "c", "b", "a"},
 		{"2", "e", "e", "", "e", "a b c d"},
@@ -82,7 +87,7 @@ func TestWhichDumpsAreKept(t *testing.T) {
 			t.Errorf("after %s, the dumps hold %q, want %q", step.row, got, want)
 		}
 	}
-	if entries := must(os.ReadDir(string(f))); len(entries) != 4 || f.header(newestDump) != dumpHeader+"2\n" {
+	if entries := must(os.ReadDir(string(f))); len(entries) != 4 || f.databaseOf(newestDump) != "2" {
 		t.Errorf("the folder has %v", entries)
 	}
 }

@@ -31,8 +31,15 @@ const (
 // Selected reports whether Muster sets PostgreSQL up on this board. That is not so on a board whose setup has refused a
 // database of the owner's, or whose owner has removed Patroni's configuration since.
 func Selected() bool {
+	return isChosen() && exists(setupStarted) && (exists(configPath) || !SetupDone())
+}
+
+// Pending reports whether the setup of PostgreSQL has yet to begin on this board, which it does once there is a cluster.
+func Pending() bool { return isChosen() && !exists(setupStarted) }
+
+func isChosen() bool {
 	text, _ := os.ReadFile(selectionPath) // without the file, no application is set up
-	return strings.TrimSpace(string(text)) == "postgresql" && exists(setupStarted) && (exists(configPath) || !SetupDone())
+	return strings.TrimSpace(string(text)) == "postgresql"
 }
 
 // SetupDone reports whether this board's first setup has finished.

@@ -98,6 +98,8 @@ const factsQuery = `SELECT json_build_object(
 		AND NOT EXISTS (SELECT FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum')),
 	'invalid_slots', EXISTS (SELECT ` + invalidSlots + `),
 	'refusing', current_setting('muster.refusing', true) = 'on',
+	'loading', ` + isLoading + `,
+	'loader', ` + loaderRuns + `,
 	'repair_role', EXISTS (SELECT FROM pg_roles WHERE rolname = '` + repairRole + `'),
 	'superuser', (SELECT rolpassword FROM pg_authid WHERE rolname = 'postgres'),
 	'replicator', (SELECT rolpassword FROM pg_authid WHERE rolname = 'replicator'))`

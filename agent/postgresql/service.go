@@ -55,7 +55,7 @@ func Run(ctx context.Context, log zerolog.Logger, dumpNow <-chan os.Signal) erro
 	}
 	var background sync.WaitGroup
 	defer background.Wait()
-	background.Go(func() { serve(ctx, listener, s.shared) })
+	background.Go(func() { serve(ctx, listener, s.shared, log) })
 	background.Go(func() { s.dumps.run(ctx, s.shared, dumpNow) })
 	defer s.store.close()
 	defer s.server.close()
@@ -85,6 +85,10 @@ func (s *service) pass(ctx context.Context) error {
 
 	state := State{Report: plan.Report, Progress: plan.Progress, Departure: plan.Departure}
 	state.Report.Dump = s.dumps.overdue(time.Now())
+	if s.dumps.isEnabled() {
+		state.Daily, state.Report.HasRows = s.dumps.dir.daily()
+	}
+	s.shared.aim(localTarget(s.config.config), primaryTarget(s.config.config, o.Keys))
 	if o.Keys == nil {
 		state.Login = s.config.Etcd.Username
 	}

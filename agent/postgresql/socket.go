@@ -15,6 +15,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rs/zerolog"
+
+	"muster/agent/dumps"
 	"muster/agent/internal/wake"
 	"muster/agent/postgresql/decision"
 	"muster/internal/linux"
@@ -25,6 +28,9 @@ const (
 	fleetPath     = "/fleet"
 	departurePath = "/departure"
 	gatePath      = "/gate"
+	dumpPath      = "/dump"
+	dailyDumpPath = "/dump/daily"
+	loadPath      = "/load"
 )
 
 const (
@@ -37,11 +43,12 @@ const (
 	agentUser     = "_muster"
 )
 
-// State is the service's answer to every request.
+// State is the service's answer to every request that is not about a dump.
 type State struct {
 	Report    decision.Report    `json:"report"`
 	Progress  decision.Progress  `json:"progress"`
 	Departure decision.Departure `json:"departure"`
+	Daily     dumps.Daily        `json:"daily"`
 	// Login is Patroni's user in etcd while the service cannot read its keys, and "" otherwise.
 	Login string `json:"login"`
 }
@@ -57,6 +64,28 @@ type shared struct {
 	heard     time.Time
 	departing time.Time     // when a departure was last asked for
 	gate      chan struct{} // nil unless Patroni's unit is waiting
+	// local and primary are zero while they are unknown.
+	local, primary target
+}
+
+func (s *shared) aim(local, primary target) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.local = local
+	s.primary = primary
+}
+
+func (s *shared) targets() (local, primary target) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.local, s.primary
+}
+
+// origin does not expire like the rest of the agent's word, because an older one still identifies the fleet.
+func (s *shared) origin() json.RawMessage {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.fleet.Origin
 }
 
 func (s *shared) publish(state State) {
@@ -179,13 +208,15 @@ func trusted(conn *net.UnixConn) bool {
 	return err == nil && agent.Uid == strconv.Itoa(uid)
 }
 
-func serve(ctx context.Context, listener net.Listener, s *shared) {
-	server := &http.Server{Handler: handler(s), ReadHeaderTimeout: 5 * time.Second}
+func serve(ctx context.Context, listener net.Listener, s *shared, log zerolog.Logger) {
+	mux := handler(s)
+	handleDumps(mux, s, log)
+	server := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
 	context.AfterFunc(ctx, func() { server.Close() })
 	_ = server.Serve(listener) // it ends only when it is closed
 }
 
-func handler(s *shared) http.Handler {
+func handler(s *shared) *http.ServeMux {
 	mux := http.NewServeMux()
 	route := func(pattern string, do func(*http.Request) error) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {

@@ -35,7 +35,7 @@ type Delivery struct {
 	Missing bool   `json:"missing"`          // the directory does not exist
 	Absent  bool   `json:"absent,omitempty"` // it is known that no medium is there, which an error alone does not prove
 	Denied  bool   `json:"denied,omitempty"` // the agent's user may not enter a directory on the way
-	Path    string `json:"path"`             // of the snapshot's copy; "" none
+	Path    string `json:"path"`             // of the copy; "" none
 	New     bool   `json:"new"`              // that copy was not there before
 	// Local says where the medium lies if its copies are not external, such as "in memory (tmpfs at /mnt)".
 	Local string `json:"local,omitempty"`
@@ -46,6 +46,7 @@ type copyRequest struct {
 	Dir      string           `json:"dir"`
 	Board    string           `json:"board"`
 	Snapshot control.Snapshot `json:"snapshot"`
+	Dump     *dumpRequest     `json:"dump,omitempty"` // is copied instead
 }
 
 // courierLine is one line of the child's output. Every line counts as progress.
@@ -69,9 +70,13 @@ func (c *Courier) Stuck() bool {
 // store. With the zero snapshot it only checks. The error wraps ErrHangs if the child makes no progress.
 func (c *Courier) Deliver(ctx context.Context, from *Store, known control.Snapshot,
 	dir, board string) (Delivery, error) {
+	return c.send(ctx, copyRequest{Store: from.dir, Dir: dir, Board: board, Snapshot: known})
+}
+
+func (c *Courier) send(ctx context.Context, request copyRequest) (Delivery, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	encoded, err := json.Marshal(copyRequest{from.dir, dir, board, known})
+	encoded, err := json.Marshal(request)
 	if err != nil {
 		return Delivery{}, err
 	}
@@ -107,7 +112,7 @@ func (c *Courier) Deliver(ctx context.Context, from *Store, known control.Snapsh
 		case <-ctx.Done():
 			return last.Delivery, ctx.Err()
 		case <-time.After(c.Patience):
-			return last.Delivery, fmt.Errorf("%s %w", dir, ErrHangs)
+			return last.Delivery, fmt.Errorf("%s %w", request.Dir, ErrHangs)
 		case <-ended:
 			switch {
 			case !last.Done:
@@ -122,7 +127,7 @@ func (c *Courier) Deliver(ctx context.Context, from *Store, known control.Snapsh
 }
 
 // ServeCourier is the child process of a [Courier].
-func ServeCourier(ctx context.Context, in io.Reader, out io.Writer) error {
+func ServeCourier(ctx context.Context, in io.Reader, out io.Writer, dump DumpSource) error {
 	var e copyRequest
 	if err := json.NewDecoder(in).Decode(&e); err != nil {
 		return fmt.Errorf("internal error: the process that copies snapshots cannot read the agent's request: %w", err)
@@ -138,6 +143,9 @@ func ServeCourier(ctx context.Context, in io.Reader, out io.Writer) error {
 	}
 	if err == nil && e.Snapshot.Name != "" {
 		line.Path, line.New, err = store.copyOut(ctx, e.Snapshot, e.Dir, e.Board, tell)
+	}
+	if err == nil && e.Dump != nil {
+		line.Path, line.New, err = copyDump(ctx, e, dump, tell)
 	}
 	if line.Done = true; err != nil {
 		line.Failed = err.Error()

@@ -23,12 +23,11 @@ import (
 var systemFolders = []string{"lost+found", ".Spotlight-V100", ".fseventsd", ".Trashes", ".TemporaryItems",
 	".DocumentRevisions-V100", "System Volume Information", "$RECYCLE.BIN"}
 
-// FindFiles lists the files in or below a folder that may be snapshots, whatever they are called. Each is named after
-// its path. If a board has stored a description beside a file, the result has that, and otherwise only the file's time.
-// Anything that cannot be read is an error, because it may be the newest snapshot.
-func FindFiles(ctx context.Context, folder string) (found []control.Snapshot, err error) {
+// WalkFolder visits the regular files in or below a folder. Anything that cannot be read is an error, because it may be
+// the newest backup.
+func WalkFolder(ctx context.Context, folder string, visit func(path string, info fs.FileInfo) error) error {
 	// The slash makes the walk follow a link to the folder itself.
-	err = filepath.WalkDir(strings.TrimSuffix(folder, "/")+"/", func(path string, d fs.DirEntry, err error) error {
+	return filepath.WalkDir(strings.TrimSuffix(folder, "/")+"/", func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
@@ -42,6 +41,14 @@ func FindFiles(ctx context.Context, folder string) (found []control.Snapshot, er
 		if err != nil {
 			return err
 		}
+		return errors.Join(visit(path, info), ctx.Err())
+	})
+}
+
+// FindFiles lists the files in or below a folder that may be snapshots, whatever they are called. Each is named after
+// its path. If a board has stored a description beside a file, the result has that, and otherwise only the file's time.
+func FindFiles(ctx context.Context, folder string) (found []control.Snapshot, err error) {
+	err = WalkFolder(ctx, folder, func(path string, info fs.FileInfo) error {
 		var known control.Snapshot
 		name, stored := strings.CutSuffix(path, data)
 		if !stored || wholefile.ReadSealed(name+fact, &known) != nil || known.Packed != info.Size() {
@@ -52,7 +59,7 @@ func FindFiles(ctx context.Context, folder string) (found []control.Snapshot, er
 		if begins || stored { // a board's copy with a damaged header is reported, not overlooked
 			found = append(found, known)
 		}
-		return errors.Join(err, ctx.Err())
+		return err
 	})
 	return found, err
 }

@@ -70,6 +70,7 @@ func TestDashes_CoverAllVerbs(t *testing.T) {
 		"cert issue --profile": "web", "cert revoke --profile": "web", "expel --profile": "pi --out a.yaml",
 		"expel --out": "pi", "forget --profile": "pi", "salvage --profile": "--dismiss a",
 		"leave --profile": "--board pi", "yield --profile": "--board pi", "claim --profile": "--board pi",
+		"postgresql dump --profile": "a.sql.gz", "postgresql load --profile": "a.sql.gz --yes", "postgresql load ": "--yes",
 		"hostname --profile": "a --board pi", "postgresql promote --profile": "pi",
 	}
 	pathPlaces(newTestApp(t).Root(), func(command, flag string) {

@@ -109,7 +109,7 @@ func groups(a *cli.App, e effects) []program.Group {
 		{ID: "clients", Title: "Applications and data:",
 			Commands: (&clients.Group{App: a, Etcdctl: e.etcdctl}).Commands},
 		{ID: "database", Title: "PostgreSQL:",
-			Commands: (&database.Group{App: a, Service: e.service}).Commands},
+			Commands: (&database.Group{App: a, Service: e.service, Dumps: (&backup.Group{App: a}).DumpCommands}).Commands},
 		{ID: "secrets", Title: "Access and secrets:",
 			Commands: (&secrets.Group{App: a, ClockUnset: e.clockUnset}).Commands},
 		{ID: "service", Title: "Service and program:",

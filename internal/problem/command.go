@@ -34,7 +34,7 @@ var RemoteVerbs = map[string]Needs{
 	"snapshot rehearse": {true, true}, "snapshot rm": {true, true}, "snapshot export": {Changes: true},
 	"restore": {true, true}, "delete": {true, true}, "recover": {true, true}, "salvage": {Changes: true},
 
-	"postgresql promote": {Changes: true},
+	"postgresql dump": {Changes: true}, "postgresql load": {Changes: true}, "postgresql promote": {Changes: true},
 
 	// Another board may forward these, so they are not bound to the board that is asked.
 	"leave": {Changes: true}, "yield": {Changes: true}, "claim": {Changes: true}, "hostname": {Changes: true},
@@ -117,7 +117,7 @@ func (c Command) File() string {
 func (c Command) needsQuorum() bool {
 	return slices.Contains([]string{"snapshot save", "profile set", "profile apply", "profile back", "rollout start",
 		"rollout confirm", "restore", "delete", "access on", "access off", "reboot", "upgrade", "leave", "forget",
-		"postgresql promote"},
+		"postgresql promote", "postgresql load"},
 		c.Verb) ||
 		c.Verb == "etcdctl" && !c.Has("endpoint", "snapshot", "--user")
 }
@@ -152,7 +152,7 @@ func (c Command) destroys() bool {
 
 var (
 	harmfulVerbs = []string{
-		"yield", "leave", "recover", "restore", "delete", "snapshot rm", "eject", // give up data or a member
+		"yield", "leave", "recover", "restore", "delete", "snapshot rm", "eject", "postgresql load", // give up data or a member
 		"claim",                                           // may run one member on two boards
 		"cert revoke", "expel", "access on", "access off", // lock somebody out, or let everybody in
 		"forget",                            // nothing waits for the board any more, or reports that it is missing

@@ -28,9 +28,9 @@ var (
 	PromotionPending = cause("postgresql/chosen", "the choice stays in force until there is a primary. "+
 		"`agent etcdctl get --prefix /cards/postgresql/replicas/` shows what the board is waiting for")
 	AwaitReports      = cause("postgresql/no-reports", "repeat the command in ten seconds")
-	StartOverDatabase = cause("postgresql/lost", "[last-resort] if every copy of the database is lost, let the "+
-		"boards create an empty one with `agent etcdctl del --prefix /service/main/`\n"+
-		"[if] then load a dump, as \"Restore a dump\" in docs/recipes/cards.md describes")
+	StartOverDatabase = cause("postgresql/lost", "[last-resort] if every copy of the database is lost, load your newest "+
+		"dump with `agent postgresql load FILE`\n"+
+		"[last-resort or] if you have no dump, let the boards create an empty database with `agent etcdctl del --prefix /service/main/`")
 	StartPatroni = cause("postgresql/stopped", "[there] run `agent reboot`, which starts PostgreSQL again\n"+
 		"[if or there] if that has to wait for an offline board, switch the board off and on instead")
 	AwaitDatabase = cause("postgresql/working", "wait for the board to finish. "+

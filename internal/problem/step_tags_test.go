@@ -49,7 +49,7 @@ func TestEveryCommandIsHarmlessOrDestructive(t *testing.T) {
 		`(agent )?etcdctl (endpoint|alarm list|member list|get)\b.*`,
 		`(dmesg|du|ping|ss|ip -brief|journalctl -u|systemctl status|dpkg --audit)\b.*`,
 		// These add or repair something, or make their change only when it is safe.
-		`agent (init|card|install|hostname|cert issue|snapshot (save|verify)|profile (apply|set|back)|reboot|upgrade)\b.*`,
+		`agent (init|card|install|hostname|cert issue|snapshot (save|verify)|postgresql dump FILE|profile (apply|set|back)|reboot|upgrade)\b.*`,
 		`agent (rotate|profile new|recover --cancel|join --profile FILE|service (install|start|restart)|VERB --profile FILE)`,
 		`(agent )?etcdctl defrag --cluster`,
 		`etcdctl --endpoints URL --user root snapshot save FILE`,

@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 
 	"github.com/rs/zerolog"
@@ -33,6 +34,9 @@ func (v *View) databaseFleet() decision.Fleet {
 	f := decision.Fleet{Self: s.Self.ID, Left: s.Disk.Intent.Do == bootstrap.IntentLeft, Expected: v.Profile.Boards,
 		Expulsions: v.Expulsions, Rotating: bootstrap.Rotates(s),
 		Boards: []decision.Board{{ID: s.Self.ID, Name: names[s.Self.ID], Address: s.Self.Address, Online: true}}}
+	if v.Backups != nil {
+		f.Origin, _ = json.Marshal(v.Backups.Origin()) // encoding strings cannot fail
+	}
 	for _, p := range v.Peers {
 		if !p.Left {
 			f.Boards = append(f.Boards,

@@ -18,6 +18,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/doctor"
 	"muster/agent/events"
+	"muster/agent/internal/databasewatch"
 	"muster/agent/internal/peer"
 	"muster/agent/internal/probe"
 	"muster/agent/internal/rollouts"
@@ -49,6 +50,8 @@ type Server struct {
 	inbox         sync.Mutex // held while an action waits for root
 	clients       clientCache
 	router        *peer.Router
+	dumps         databasewatch.FreshDumps
+	loader        databasewatch.Loader
 	prober        probe.Runner
 	uploads       uploads
 	transfers     control.Transfers

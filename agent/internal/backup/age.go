@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/dumps"
 	"muster/bootstrap"
 	"muster/internal/problem"
 )
@@ -46,6 +47,7 @@ func (s *Service) follow(ctx context.Context) {
 	ticker := time.NewTicker(followInterval)
 	defer ticker.Stop()
 	defer s.timeline.save()
+	var daily *dumps.Daily
 	for failed := (time.Time{}); ; {
 		select {
 		case <-ctx.Done():
@@ -67,7 +69,11 @@ func (s *Service) follow(ctx context.Context) {
 		s.record.update(cfg.Target.Cluster, now, false, func(m *Summary) {
 			s.recordKept(m, cfg, now)
 			m.observe(seen.Number)
+			cfg.observeDumps(&m.Dumps, daily, now.Wall)
 		})
+		if cfg.Database.Reported {
+			daily = &cfg.Database.Daily
+		}
 		if time.Since(failed) < saveRetry {
 			continue
 		}
@@ -166,7 +172,7 @@ func age(m Summary, cfg Config, kept, present int64) control.BackupAge {
 	}
 	return control.BackupAge{Snapshot: m.snapshot(kept).freshness(cfg.lagLimit(), present),
 		Copy: newest.freshness(limit, present), Exported: exported, OneCard: cfg.Fleet.Alone && newest.Revision == 0,
-		Export: &export}
+		Export: &export, Dump: dumpAge(m.Dumps, cfg)}
 }
 
 func (k Point) freshness(limit time.Duration, present int64) (f control.Freshness) {
@@ -201,8 +207,10 @@ func (s *Service) FleetWarnings() []problem.Problem {
 	m := s.record.read(cfg.Target.Cluster, s.clock.now())
 	if settled {
 		all = append(all, overdue(m, cfg, s.kept(cfg))...)
+		all = append(all, overdueDumps(m.Dumps, cfg, s.clock.now().Up)...)
 	}
-	return append(all, bootstrap.Warn(mediumWarning(s.medium.last(), m.Medium, cfg, s.copied(), settled))...)
+	medium := mediumWarning(s.medium.last(), m.Medium, cfg, s.copied(), settled).Else(s.medium.dumpCopyWarning(cfg.To))
+	return append(all, bootstrap.Warn(medium)...)
 }
 
 func overdue(m Summary, cfg Config, kept int64) []problem.Problem {

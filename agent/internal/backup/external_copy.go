@@ -27,6 +27,8 @@ type medium struct {
 	courier  snapshots.Courier
 	mounts   string // the mounts above backup.to at the last visit
 	visited  atomic.Pointer[visit]
+	// dumpFailure is nil unless the last attempt to copy a dump has failed.
+	dumpFailure atomic.Pointer[error]
 }
 
 // visit is the result of the last look at the medium. The zero value says that there was none.

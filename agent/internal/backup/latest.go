@@ -15,10 +15,11 @@ const maxSnapshotPoints = 8
 // of times, because the boards' clocks need not agree. It is not part of the gossip metadata, because every age changes
 // all the time.
 type Summary struct {
-	Cluster   string  `json:"cluster"`
-	Snapshots []Point `json:"snapshots"` // one for each revision, the highest first
-	Medium    Point   `json:"medium"`    // with a Board and no Revision: a medium was seen, and has no copy yet
-	Export    Point   `json:"export"`
+	Cluster   string     `json:"cluster"`
+	Snapshots []Point    `json:"snapshots"` // one for each revision, the highest first
+	Medium    Point      `json:"medium"`    // with a Board and no Revision: a medium was seen, and has no copy yet
+	Export    Point      `json:"export"`
+	Dumps     DumpPoints `json:"dumps,omitzero"`
 }
 
 // Point describes one backup. With revision 0 it stands for none, and its lag counts from the cluster's first write.
@@ -35,7 +36,7 @@ type Point struct {
 	WarnAfter time.Duration `json:"warn_after"` // of an export; see control.Export
 }
 
-// all returns pointers to all points.
+// all returns pointers to all points about etcd's data.
 func (m *Summary) all() []*Point {
 	all := []*Point{&m.Medium, &m.Export}
 	for i := range m.Snapshots {
@@ -47,7 +48,7 @@ func (m *Summary) all() []*Point {
 // after returns a copy of the summary that is d older.
 func (m Summary) after(d time.Duration, guessed bool) Summary {
 	m.Snapshots = slices.Clone(m.Snapshots)
-	for _, k := range m.all() {
+	for _, k := range append(m.all(), m.Dumps.all()...) {
 		if k.Board != "" {
 			k.Age += d
 		}
@@ -59,14 +60,15 @@ func (m Summary) after(d time.Duration, guessed bool) Summary {
 	return m
 }
 
-// of returns the summary for a cluster. Backups of another cluster do not count, but exports are still expected.
+// of returns the summary for a cluster. Snapshots of another cluster do not count, but exports are still expected, and
+// PostgreSQL outlives a recovery.
 func (m Summary) of(cluster string) Summary {
 	if m.Cluster == cluster {
 		return m
 	}
 	e := m.Export
 	e.Revision, e.Behind, e.Lag = 0, false, 0
-	return Summary{Cluster: cluster, Export: e}
+	return Summary{Cluster: cluster, Export: e, Dumps: m.Dumps}
 }
 
 // observe notes that the cluster has reached a revision. A cluster that was never written to has revision 1.
@@ -118,6 +120,7 @@ func (m *Summary) addSnapshot(k Point, kept int64) {
 // merge merges the summary of another board.
 func (m *Summary) merge(o Summary, kept int64) {
 	m.Medium, m.Export = m.Medium.merge(o.Medium), m.Export.merge(o.Export)
+	m.Dumps.merge(o.Dumps)
 	for _, k := range o.Snapshots[:min(len(o.Snapshots), maxSnapshotPoints)] {
 		m.addSnapshot(k, kept)
 	}
@@ -146,7 +149,7 @@ const lasting = time.Hour
 
 // significant returns the part of m in which a change is worth storing and sending to other boards.
 func (m Summary) significant() (all []Point) {
-	for _, k := range m.all() {
+	for _, k := range append(m.all(), m.Dumps.all()...) {
 		if lags := k.Lag >= lasting; k.Board != "" || lags {
 			all = append(all, Point{Revision: k.Revision, Serial: k.Serial, Board: k.Board, Behind: lags})
 		}

@@ -71,7 +71,7 @@ func (r *record) update(cluster string, now instant, news bool, change func(*Sum
 	before := r.known.at(now)
 	m := before.after(0, false).of(cluster)
 	change(&m)
-	if m.Cluster == before.Cluster && m.Medium == before.Medium && m.Export == before.Export &&
+	if m.Cluster == before.Cluster && m.Medium == before.Medium && m.Export == before.Export && m.Dumps == before.Dumps &&
 		slices.Equal(m.Snapshots, before.Snapshots) {
 		return // the older instant stays, so that a clock that is set late still counts the time without power
 	}

@@ -26,6 +26,9 @@ func SnapshotCluster(o *control.Origin) string {
 // Manifest returns the manifest for a snapshot taken now, or nil before the first Configure.
 func (s *Service) Manifest() []byte { return s.currentConfig().manifest() }
 
+// Origin returns what identifies the fleet in a dump.
+func (s *Service) Origin() control.Origin { return s.currentConfig().Origin }
+
 // PrepareRecovery checks the snapshot that a recovery request names. It completes o, and describes in by the data that
 // the recovery would replace or lack. It returns why the snapshot cannot be used.
 func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bootstrap.Succession,

@@ -30,6 +30,7 @@ func (s *Service) Run(ctx context.Context) {
 	var others sync.WaitGroup
 	defer others.Wait()
 	others.Go(func() { s.runExternalCopies(ctx) })
+	others.Go(func() { s.runDumpCopies(ctx) })
 	others.Go(func() { s.follow(ctx) })
 	if err := s.store.Tidy(ctx); err != nil {
 		s.log.Warn().Err(err).Msg("could not remove the files of an interrupted snapshot, will retry at the next snapshot")

@@ -4,7 +4,8 @@
 //
 // [Service] takes snapshots on a schedule, on request and before an etcd upgrade, and copies them to the backup medium
 // (external_copy.go). It tracks the fleet's latest backups, so that it can warn when they are overdue (age.go,
-// latest.go). A change of the fleet's access or settings gets an extra snapshot (schedule_extra.go), and a recovery
+// latest.go). It does the same for PostgreSQL's dumps (dump_copy.go, dump_age.go).
+// A change of the fleet's access or settings gets an extra snapshot (schedule_extra.go), and a recovery
 // brings both back (recovery.go, settings.go). The service also records which revision the cluster had at which time,
 // because etcd stores no times (history_timeline.go). [RestoreFile] watches for a snapshot beside the profile, from
 // which a new cluster can be created.
@@ -26,6 +27,7 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/control"
+	"muster/agent/internal/databasewatch"
 	"muster/agent/internal/monitor"
 	"muster/agent/snapshots"
 	"muster/agent/statedir"
@@ -40,20 +42,21 @@ const takeTimeout = 2 * time.Hour
 
 // Config holds the settings and cluster facts that the loop passes to [Service.Configure].
 type Config struct {
-	Slot    int           // this board's index among the keepers; -1 if it is not one
-	Every   time.Duration // backup.every; 0 disables scheduled snapshots
-	Keepers int           // backup.keepers
-	To      string        // backup.to
-	Name    string        // this board's subdirectory of To
-	Board   string        // this board's ID
-	Fleet   Fleet
-	Monitor *monitor.Cluster // tells the cluster's revision
-	RunDir  string
-	Target  monitor.Target
-	Member  string            // the ID of this board's member, or ""
-	Server  etcd.Config       // certificates and memory limits for a temporary server
-	TLS     bool              // etcd.tls
-	Profile *profiles.Profile // in force
+	Slot     int           // this board's index among the keepers; -1 if it is not one
+	Every    time.Duration // backup.every; 0 disables scheduled snapshots
+	Keepers  int           // backup.keepers
+	To       string        // backup.to
+	Name     string        // this board's subdirectory of To
+	Board    string        // this board's ID
+	Fleet    Fleet
+	Database databasewatch.Dumps
+	Monitor  *monitor.Cluster // tells the cluster's revision
+	RunDir   string
+	Target   monitor.Target
+	Member   string            // the ID of this board's member, or ""
+	Server   etcd.Config       // certificates and memory limits for a temporary server
+	TLS      bool              // etcd.tls
+	Profile  *profiles.Profile // in force
 	// The sources of a snapshot's manifest:
 	Origin     control.Origin
 	Generation uint64

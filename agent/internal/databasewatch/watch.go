@@ -13,6 +13,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/dumps"
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/peer"
 	"muster/agent/internal/wake"
@@ -69,7 +70,7 @@ type Watch struct {
 	news    wake.Signal
 	verdict atomic.Pointer[decision.Verdict]
 	judged  atomic.Pointer[decision.Fleet] // with the reports that the verdict rests on
-	dump    atomic.Pointer[string]
+	dumps   atomic.Pointer[Dumps]
 
 	mu    sync.Mutex
 	heard map[string]heard     // by board ID
@@ -101,12 +102,23 @@ func (w *Watch) Verdict() decision.Verdict {
 	return *w.verdict.Load()
 }
 
-// OverdueDump describes this board's dump if it is overdue, and returns "" otherwise.
-func (w *Watch) OverdueDump() string {
-	if dump := w.dump.Load(); dump != nil {
-		return *dump
+// Dumps are the facts that the backups of PostgreSQL depend on.
+type Dumps struct {
+	Exists  bool // the fleet has PostgreSQL
+	HasRows bool // a board has found rows, so dumps are needed
+	// Reported is true if this board has a database, and its service has answered.
+	// The other fields are about this board's daily dump.
+	Reported bool
+	Daily    dumps.Daily
+	Overdue  string // describes it if it is overdue
+}
+
+// Dumps returns the zero value until the first step.
+func (w *Watch) Dumps() Dumps {
+	if w == nil || w.dumps.Load() == nil {
+		return Dumps{}
 	}
-	return ""
+	return *w.dumps.Load()
 }
 
 // Hear takes another board's report.
@@ -146,20 +158,23 @@ func (w *Watch) step(ctx context.Context, s Surroundings) {
 	}
 	s.Fleet.Informed = time.Since(w.started) >= informedAfter
 	state := w.askService(ctx, w.withReports(s.Fleet))
+	s.Fleet = w.withReports(s.Fleet)
 	if s.Fleet.Left {
 		w.verdict.Store(nil)
+		w.dumps.Store(nil)
 		return
 	}
 	w.login.keep(ctx, s, state.Login, w.config.Log)
 	w.share(s.Fleet)
-	w.judge(ctx, w.withReports(s.Fleet), s.Target)
+	w.judge(ctx, s.Fleet, s.Target)
+	w.dumps.Store(&Dumps{Exists: w.Verdict().Summary != nil, HasRows: s.Fleet.HasRows(),
+		Reported: state.Report.Database != "" && state.Report.State != decision.Silent, Daily: state.Daily, Overdue: state.Report.Dump})
 }
 
 // askService updates this board's own report.
 func (w *Watch) askService(ctx context.Context, fleet decision.Fleet) (state postgresql.State) {
 	if !w.config.OwnsHost || !postgresql.Selected() {
 		w.own = nil
-		w.dump.Store(nil)
 		return state
 	}
 	state, err := w.service.Exchange(ctx, fleet)
@@ -173,7 +188,6 @@ func (w *Watch) askService(ctx context.Context, fleet decision.Fleet) (state pos
 			state.Report.Database = w.own.Database
 		}
 	}
-	w.dump.Store(new(state.Report.Dump))
 	if !reflect.DeepEqual(w.own, &state.Report) {
 		w.own = &state.Report
 		w.mu.Lock()

@@ -92,6 +92,9 @@ type Server struct {
 	InvalidSlots  bool `json:"invalid_slots"`
 	// Refusing is true if the service has made transactions read-only by default.
 	Refusing bool `json:"refusing"`
+	// Loading is true from the start of a dump's load until one has finished, and Loader while one runs on this server.
+	Loading bool `json:"loading"`
+	Loader  bool `json:"loader"`
 	// ReplicatorCurrent is true if the role replicator has the password in Config.
 	ReplicatorCurrent bool `json:"-"`
 	// OtherPassword is true if the role postgres does not have the password in Config.

@@ -113,7 +113,7 @@ func (p *pass) awaitDatabase() {
 	case p.Keys.has(FounderKey) && p.Keys.Value(IdentifierKey) == "":
 		p.step("waiting for " + p.Keys.Value(FounderKey) + " to create the database")
 	case p.hasSignsOfDatabase():
-		p.stop(`it is waiting for a board that has the database. If all are lost, see "Restore a dump" in ` + manual)
+		p.stop(`it is waiting for a board that has the database. If all are lost, run "agent postgresql load FILE"`)
 	case len(p.Keys.members()) > 0 || p.Keys.has(FounderKey):
 		p.step("waiting for another board to create the database")
 	case p.Fleet == nil || !p.Fleet.Informed || p.Config.Member == "":
@@ -124,7 +124,7 @@ func (p *pass) awaitDatabase() {
 }
 
 func (f Facts) hasSignsOfDatabase() bool {
-	if f.Keys.Value(IdentifierKey) != "" || f.Keys.has(settingsKey) || f.Keys.has(SealKey) || f.ownDatabase() != "" {
+	if f.Keys.nameDatabase() || f.ownDatabase() != "" {
 		return true
 	}
 	return f.Fleet != nil && slices.ContainsFunc(f.Fleet.others(), func(b Board) bool { return b.current().Database != "" })

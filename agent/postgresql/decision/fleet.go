@@ -1,6 +1,7 @@
 package decision
 
 import (
+	"encoding/json"
 	"net/netip"
 	"slices"
 )
@@ -16,6 +17,8 @@ type Fleet struct {
 	// Expulsions names the expulsions so far. Rotating is true while a board may still accept an earlier secret.
 	Expulsions []string `json:"expulsions"`
 	Rotating   bool     `json:"rotating"`
+	// Origin identifies the fleet in its dumps, as a control.Origin.
+	Origin json.RawMessage `json:"origin,omitempty"`
 }
 
 // Board is one board of the fleet.
@@ -48,6 +51,11 @@ func (b Board) current() Report {
 // HasReports reports whether any board is known to have PostgreSQL.
 func (f Fleet) HasReports() bool {
 	return slices.ContainsFunc(f.Boards, func(b Board) bool { return b.Report != nil })
+}
+
+// HasRows reports whether the daily dump of any online board has found rows.
+func (f Fleet) HasRows() bool {
+	return slices.ContainsFunc(f.Boards, func(b Board) bool { return b.current().HasRows })
 }
 
 func (f Fleet) self() Board {
@@ -121,12 +129,16 @@ type Report struct {
 	Space Level `json:"space,omitempty"`
 	// Dump describes an overdue dump.
 	Dump string `json:"dump,omitempty"`
+	// HasRows is true if the last daily dump has found rows or has failed, so that the fleet needs dumps.
+	HasRows bool `json:"has_rows,omitempty"`
 
 	// Only a primary sets the remaining fields. It lists its replicas by their member names.
 	Writable    bool     `json:"writable,omitempty"`
 	Refusing    bool     `json:"refusing,omitempty"` // it refuses ordinary writes, because a disk is nearly full
 	Streaming   []string `json:"streaming,omitempty"`
 	Synchronous []string `json:"synchronous,omitempty"`
+	// Load is set while the database is read-only, because a dump has been loaded only in part.
+	Load Load `json:"load,omitempty"`
 	// OtherPassword is true if the role postgres does not have the password in the service file.
 	OtherPassword bool `json:"other_password,omitempty"`
 	// Asynchronous is true if the owner has turned synchronous commits off.

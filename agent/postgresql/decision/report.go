@@ -43,9 +43,12 @@ func (p *pass) reportPrimary() {
 	r.Asynchronous = !p.Keys.synchronous()
 	r.Refusing = p.Server.Refusing
 	r.OtherPassword = p.Server.OtherPassword && p.Config.Passwords.ExpulsionList() == p.LockedOut
+	r.Load = p.Server.load()
 	switch {
 	case r.Refusing:
 		r.Trouble = "a disk is nearly full"
+	case r.Load != NoLoad:
+		r.Trouble = "the load of a dump has not finished"
 	case p.Server.AwaitsReplica:
 		r.Trouble = "commits are waiting for a replica"
 	default:

@@ -49,6 +49,9 @@ const (
 // Floor is the free space that ordinary writes must leave for etcd, the system and repairs.
 func (d Disk) Floor() int64 { return min(max(d.Size/16, 256<<20), 1<<30) }
 
+// Spare is how much a dump may take without making the primary refuse writes.
+func (d Disk) Spare() int64 { return max((d.Free-d.Floor())/2, 0) }
+
 // ReserveSize is the size of the reserve.
 func (d Disk) ReserveSize() int64 { return d.Floor() / 2 }
 

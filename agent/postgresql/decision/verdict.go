@@ -164,7 +164,7 @@ func (j *judgement) runsIt(b Board) bool {
 func (j *judgement) summarize() {
 	s := &Summary{Boards: len(j.where(j.runsIt)), Synchronous: []string{}, Streaming: []string{}}
 	j.Summary = s
-	s.Exists = j.keys.Value(IdentifierKey) != "" || j.keys.has(SealKey) ||
+	s.Exists = j.keys.Value(IdentifierKey) != "" || j.keys.hasSeal() ||
 		slices.ContainsFunc(j.Boards, func(b Board) bool { return b.current().Database != "" })
 	s.Writable = new(false)
 	leader, found := j.boardOf(j.keys.Leader())
@@ -206,7 +206,7 @@ func (j *judgement) add(p problem.Problem) { j.Problems = append(j.Problems, p) 
 
 func (j *judgement) judgeWrites() {
 	s := j.Summary
-	lasted := j.timers.noWrites.lastedIf(s.FailsWrites(), j.now)
+	lasted := j.timers.noWrites.lastedIf(s.FailsWrites() && j.primary.current().Load != LoadRuns, j.now)
 	rivals := j.primariesBeside(j.primary.ID)
 	split := j.timers.rivals.lastedIf(len(rivals) > 0, j.now)
 	switch r := j.primary.current(); {
@@ -219,6 +219,11 @@ func (j *judgement) judgeWrites() {
 	case !s.FailsWrites():
 	case r.Refusing:
 		j.add(j.refusal())
+	case r.Load == LoadRuns:
+		j.busy("PostgreSQL is loading a dump")
+	case r.Load == LoadStopped:
+		j.add(problem.WritesFail.Found("PostgreSQL is read-only, because the load of a dump has stopped halfway").
+			Because(problem.RepeatLoad.Remedy()))
 	case lasted < failoverTime && s.Primary == nil:
 		j.busy("PostgreSQL is waiting for a primary")
 	case lasted < failoverTime:

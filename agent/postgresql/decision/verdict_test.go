@@ -47,6 +47,11 @@ func TestVerdict(t *testing.T) {
 		"the first setup":          {facts: all(blank, noKeys), lasted: 10 * time.Minute, summary: "not created yet", busy: "being set up"},
 		"it does not get anywhere": {facts: all(blank, noKeys), lasted: time.Hour, summary: "not created yet", busy: "being set up", problems: "replica weak"},
 
+		"a dump is being loaded": {facts: primaryWith(func(r *Report) { r.Writable, r.Load = false, LoadRuns }), lasted: time.Hour,
+			summary: strings.Replace(whole, "boss", "boss (not taking writes)", 1), busy: "loading a dump"},
+		"its load has stopped": {facts: primaryWith(func(r *Report) { r.Writable, r.Load = false, LoadStopped }),
+			summary: strings.Replace(whole, "boss", "boss (not taking writes)", 1), problems: "writes broken", says: "agent postgresql load FILE"},
+
 		"a failover": {facts: offline("b"), lasted: 59 * time.Second, summary: "no primary", busy: "waiting for a primary"},
 		"no failover": {facts: lostPrimary, lasted: time.Minute, summary: "no primary", problems: "primary broken",
 			says: "`agent postgresql promote you`"},

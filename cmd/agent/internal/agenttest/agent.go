@@ -47,15 +47,21 @@ type Agent struct {
 
 func Serve(t *testing.T, runDir string, f *Agent) *Agent {
 	t.Helper()
+	ServeHandler(t, runDir, control.Handler(f))
+	return f
+}
+
+// ServeHandler is Serve for an agent with further abilities.
+func ServeHandler(t *testing.T, runDir string, handler http.Handler) {
+	t.Helper()
 	l, err := net.Listen("unix", control.SocketPath(runDir))
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := &http.Server{Handler: control.Handler(f)}
+	server := &http.Server{Handler: handler}
 	done := make(chan struct{})
 	go func() { defer close(done); _ = server.Serve(l) }()
 	t.Cleanup(func() { server.Close(); <-done })
-	return f
 }
 
 func (f *Agent) Status(context.Context) (control.Status, error) {

@@ -54,6 +54,8 @@ var dashes = map[string]Dash{
 	"join --boot-root":    dashDirectory,
 	"man":                 dashDirectory,
 	"owner new --key":     {Refusal: "a key pair consists of two files"},
+	"postgresql dump":     {Writes: true, NoTerminal: "a dump is binary"},
+	"postgresql load":     {NoTerminal: "a dump is binary"},
 	"profile apply":       dashText,
 	"profile check":       dashText,
 	"profile show":        dashText,
@@ -89,6 +91,9 @@ func (p *Program) checkDashes(cmd *cobra.Command, args []string) error {
 	command := cli.CommandName(cmd)
 	if command == "etcdctl" {
 		args = cli.AfterSnapshotSave(args) // elsewhere - is a key or a value
+	}
+	if command == "postgresql dump" && cmd.ArgsLenAtDash() == 0 {
+		args = nil // they are another program's
 	}
 	var places []string
 	cmd.InheritedFlags() // adds the global flags also to a command that parses none

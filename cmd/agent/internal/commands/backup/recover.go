@@ -47,14 +47,15 @@ it has seen since. The new revision is higher than the old one. If the boards
 already have a cluster that has accepted writes, you must add --replace.
 
 --from FOLDER uses this fleet's newest intact snapshot in or below that folder,
-such as the USB stick of backup.to.`,
+such as the USB stick of backup.to. It then loads the newest intact dump of
+PostgreSQL from there, unless the boards still have that database.`,
 		Example: `  agent recover                       recover from the newest surviving data
   agent recover --check               only check whether that is possible
   agent recover --gone board4 --yes   board4 will never come back
   agent recover --from board2         use its data, even if it is not the newest
   agent recover --from 0007-1234      use a snapshot from "agent snapshot list"
   agent recover --from /mnt/lab.db    use a snapshot file, if all cards are lost
-  agent recover --from /mnt/backup    use the newest snapshot on a USB stick
+  agent recover --from /mnt/backup    use the newest backups on a USB stick
   agent recover --cancel              cancel, because the old boards came back`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -114,17 +115,19 @@ func (g *Group) checkRecovery(ctx context.Context, how control.Recovery) (contro
 func (g *Group) recoverable(ctx context.Context, how control.Recovery) error {
 	ctx, stop := cli.UntilSignal(ctx)
 	defer stop()
-	shown, err := g.resolveFolder(ctx, how.From, how.OtherFleet)
+	found, err := g.findBackups(ctx, how)
 	if err != nil {
 		return err
 	}
-	return g.withSnapshot(ctx, shown, func(name string) error {
+	defer found.close()
+	return g.withSnapshot(ctx, found.source, func(name string) error {
 		how.From = name
-		_, plan, err := g.planRecovery(ctx, how, shown)
+		_, plan, err := g.planRecovery(ctx, how, found.source)
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(g.Stdout, "The cluster can be recovered. To start, run the same command without --check.\n%s\n", plan)
+		fmt.Fprintf(g.Stdout, "The cluster can be recovered. To start, run the same command without --check.\n%s\n",
+			plan+g.backupsText(found))
 		return nil
 	})
 }
@@ -150,13 +153,28 @@ func (g *Group) planRecovery(ctx context.Context, how control.Recovery, shown st
 	return source, plan + recoveryPlanText(worded, how, shown), nil
 }
 
-func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control.Recovery) (err error) {
+func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control.Recovery) error {
 	searching, stop := cli.UntilSignal(ctx)
-	how.From, err = g.resolveFolder(searching, how.From, how.OtherFleet)
+	found, err := g.findBackups(searching, how)
 	stop()
 	if err != nil {
 		return err
 	}
+	defer found.close()
+	how.From = found.source
+	if err := g.recoverEtcd(ctx, o, how, g.backupsText(found)); err != nil {
+		return err
+	}
+	// Until the rows are back too, a repeated command only follows this recovery, and then continues with the load.
+	if err := g.restoreRows(ctx, found, how.Gone); err != nil {
+		return err
+	}
+	g.Laptop.Fleet.Forget(lastRecovery)
+	return nil
+}
+
+// recoverEtcd adds more to the description that the owner confirms.
+func (g *Group) recoverEtcd(ctx context.Context, o cli.OperationOptions, how control.Recovery, more string) error {
 	client, shown, given := g.Client(), how.From, false
 	digest, piped := g.recoveryDigest(how)
 	if over, err := g.followEarlierRecovery(ctx, o, digest, piped, how.Replace); over {
@@ -192,7 +210,7 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 	if over, err := g.followEarlierRecovery(ctx, o, digest, piped, how.Replace); over { // an upload takes time
 		return err
 	}
-	if err := g.Confirm(ctx, o.Yes, plan+"\n"+estimate.Recovery(source)); err != nil {
+	if err := g.Confirm(ctx, o.Yes, plan+more+"\n"+estimate.Recovery(source)); err != nil {
 		return err
 	}
 	progress := recoveryProgress{before: before, source: source.Name, here: source.Snapshot != nil}
@@ -224,7 +242,7 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 		Success: recovered, Incomplete: notRecovered,
 		TimeoutHint: problem.Hint("[there] the recovery continues on {BOARD}. Until the old data is archived, you can "+
 			`cancel it with "agent recover --cancel" on {BOARD}`, source.Name).At(source.Name)})
-	if err == nil || !given {
+	if err != nil && !given {
 		g.Laptop.Fleet.Forget(lastRecovery)
 	}
 	return err

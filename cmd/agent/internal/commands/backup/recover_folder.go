@@ -21,41 +21,44 @@ import (
 	"muster/internal/quote"
 )
 
-// resolveFolder returns the snapshot to recover from if from names a folder, and otherwise from itself.
-func (g *Group) resolveFolder(ctx context.Context, from string, otherFleet bool) (string, error) {
-	if info, err := os.Stat(from); err != nil || !info.IsDir() || from == cli.StandardStream {
-		return from, nil
-	}
+func isFolder(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir() && path != cli.StandardStream
+}
+
+// newestSnapshot returns the snapshot in a folder to recover from, and what it has compared that with.
+func (g *Group) newestSnapshot(ctx context.Context, from string, otherFleet bool) (newest control.Snapshot,
+	fleet control.Origin, err error) {
 	files, err := snapshots.FindFiles(ctx, from)
 	if errors.Is(err, fs.ErrPermission) {
-		return "", g.unreadableFolder(from, err)
+		return newest, fleet, g.unreadableFolder(from, err)
 	}
 	if err != nil {
-		return "", exit.New(exit.Failed, fmt.Errorf("cannot search %s for snapshots: %w", quote.Text(from), err),
+		return newest, fleet, exit.New(exit.Failed, fmt.Errorf("cannot search %s for snapshots: %w", quote.Text(from), err),
 			"check the drive, or name a snapshot file with --from")
 	}
 	if len(files) == 0 {
-		return "", noUsableSnapshot(from)
+		return newest, fleet, noUsableSnapshot(from)
 	}
-	fleet, err := g.knownOrigin(ctx)
+	fleet, err = g.knownOrigin(ctx)
 	if err != nil {
-		return "", err
+		return newest, fleet, err
 	}
 	reader, err := host.DatabaseReader(g.App)
 	if err != nil {
-		return "", err
+		return newest, fleet, err
 	}
 	search := folderSearch{folder: from, fleet: fleet, otherFleet: otherFleet, note: g.Note,
 		read: func(s control.Snapshot) (control.Snapshot, error) {
 			return snapshots.DescribeFound(ctx, s, g.ScratchDir(), reader)
 		}}
-	newest, err := search.newest(files)
+	newest, err = search.newest(files)
 	if err != nil {
-		return "", err
+		return newest, fleet, err
 	}
 	g.Note(fmt.Sprintf("the newest usable snapshot in %s is %s, from %s", quote.Text(from), quote.Text(newest.Name),
 		newest.Taken.Local().Format("2006-01-02 15:04")))
-	return newest.Name, nil
+	return newest, fleet, nil
 }
 
 func noUsableSnapshot(folder string) error {

@@ -104,7 +104,7 @@ func (g *Group) followEarlierRecovery(ctx context.Context, o cli.OperationOption
 		Success: recovered, Incomplete: notRecovered,
 		TimeoutHint: problem.Note("the recovery continues on the boards, unless it was cancelled")}
 	// If the new cluster has failed since, a recovery needs no --replace, and so is another command.
-	if err = g.Perform(ctx, o, now, what); err == nil || progress.calledOff {
+	if err = g.Perform(ctx, o, now, what); progress.calledOff {
 		fleet.Forget(lastRecovery)
 	}
 	return true, err

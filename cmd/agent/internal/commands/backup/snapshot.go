@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/agent/postgresql"
 	"muster/agent/snapshots"
 	"muster/bootstrap/etcd"
 	"muster/cmd/agent/internal/cli"
@@ -205,7 +206,7 @@ func checkUnused(path string) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	}
-	return exit.New(exit.Failed, fmt.Errorf("cannot save the snapshot there: %w", err),
+	return exit.New(exit.Failed, fmt.Errorf("cannot save the file there: %w", err),
 		"choose a directory that you can write to, or use - for standard output")
 }
 
@@ -381,11 +382,11 @@ func (g *Group) snapshotRemoveCommand() *cobra.Command {
 func (g *Group) snapshotCourierCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "courier",
-		Short:  "Copy a snapshot to backup.to (internal)",
+		Short:  "Copy a snapshot or a dump to backup.to (internal)",
 		Hidden: true,
 		Args:   cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return snapshots.ServeCourier(cmd.Context(), g.Stdin, g.Stdout)
+			return snapshots.ServeCourier(cmd.Context(), g.Stdin, g.Stdout, postgresql.NewClient().DailyDump)
 		},
 	}
 }

@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,21 +14,12 @@ import (
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
-	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/quote"
-	"muster/internal/spelling"
-	"muster/internal/wording"
 )
 
-// commandGrace is how long the command of an export has to end after SIGTERM.
-const commandGrace = 5 * time.Second
-
-// usualDeadline is the time within which regular exports must follow each other, unless --warn-after is given.
-const usualDeadline = 48 * time.Hour
-
 func (g *Group) snapshotExportCommand() *cobra.Command {
-	timeout, warnAfter, stop := time.Hour, usualDeadline, false
+	o := exportOptions{timeout: time.Hour}
 	cmd := &cobra.Command{
 		Use:   "export -- COMMAND [ARGUMENT]...",
 		Short: "Pipe a verified snapshot into a command, to make an external copy",
@@ -59,9 +47,9 @@ newest verified one that is stored on the board.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			const form = "usage: agent snapshot export -- COMMAND [ARGUMENT]..."
 			switch {
-			case stop && len(args) > 0:
+			case o.stop && len(args) > 0:
 				return exit.Usage("remove one of them", "--stop cannot be used together with a COMMAND")
-			case stop:
+			case o.stop:
 				if err := g.Client().NoteExport(cmd.Context(), control.Export{}); err != nil {
 					return err
 				}
@@ -73,37 +61,24 @@ newest verified one that is stored on the board.`,
 				return exit.Usage(problem.Note(form+"\nto write the snapshot to a file, run `agent snapshot "+
 					"save FILE` instead"),
 					"this command pipes a snapshot into a program, which you must name after --")
-			case warnAfter < 0 || timeout <= 0:
-				return exit.Usage("specify a duration, such as 2h",
-					"--warn-after must not be negative, and --timeout must be greater than 0")
 			}
-			if _, err := exec.LookPath(args[0]); err != nil {
-				return exit.Usage("COMMAND runs without a shell. For a pipeline, use: bash -o pipefail -c '…'", "%v",
-					err)
+			if err := o.check(args); err != nil {
+				return err
 			}
 			ctx, end := cli.UntilSignal(cmd.Context())
 			defer end()
-			ctx, cancel := context.WithTimeout(ctx, timeout)
+			ctx, cancel := context.WithTimeout(ctx, o.timeout)
 			defer cancel()
-			if !cmd.Flags().Changed("warn-after") {
-				status, _ := g.Client().Status(ctx) // the export reports an agent that does not respond
-				warnAfter = deadlineAfter(status.BackupAge)
-			} else if warnAfter == 0 {
-				warnAfter = control.NoMoreExports
-			}
-			err := g.export(ctx, args, warnAfter)
+			status, _ := g.Client().Status(ctx) // the export reports an agent that does not respond
+			err := g.export(ctx, args, o.deadline(cmd, status.BackupAge))
 			if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return exit.New(exit.Timeout, fmt.Errorf("the export timed out after %v", timeout),
+				return exit.New(exit.Timeout, fmt.Errorf("the export timed out after %v", o.timeout),
 					"no external copy was recorded. For a large database or a slow connection, try a longer --timeout")
 			}
 			return err
 		},
 	}
-	f := cmd.Flags()
-	f.DurationVar(&timeout, "timeout", timeout, "time limit for the command")
-	f.Var((*spelling.DurationFlag)(&warnAfter), "warn-after", "warn if the next export does not follow within this time (0 "+
-		"never warns)")
-	f.BoolVar(&stop, "stop", false, "stop warning about overdue exports, without exporting")
+	o.add(cmd)
 	return cmd
 }
 
@@ -113,15 +88,9 @@ func (g *Group) export(ctx context.Context, argv []string, warnAfter time.Durati
 		return err
 	}
 	defer f.Close()
-	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
-	cmd.Stdout, cmd.Stderr = g.Stdout, g.Stderr
-	cmd.Env = append(cmd.Environ(), "MUSTER_SNAPSHOT_CLUSTER="+s.Cluster,
-		fmt.Sprintf("MUSTER_SNAPSHOT_REVISION=%d", s.Revision))
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, commandGrace
-	if err := feed(cmd, f); err != nil {
-		return exit.New(exit.Failed, fmt.Errorf("%s: %w", quote.Text(argv[0]), err),
-			"no external copy was recorded. Fix the command's error, and run the export again. If the command left an "+
-				"incomplete file, do not keep that as a backup")
+	if err := g.pipeInto(ctx, argv, f, "MUSTER_SNAPSHOT_CLUSTER="+s.Cluster,
+		fmt.Sprintf("MUSTER_SNAPSHOT_REVISION=%d", s.Revision)); err != nil {
+		return err
 	}
 	done := control.Export{Cluster: s.Cluster, Revision: s.Revision, WarnAfter: warnAfter}
 	client := g.Client()
@@ -131,73 +100,8 @@ func (g *Group) export(ctx context.Context, argv []string, warnAfter time.Durati
 	}
 	s = output.Escaped(s)
 	_, err = fmt.Fprintf(g.Stderr, "Exported revision %d of cluster %s, %s\n%s\n", s.Revision, s.Cluster,
-		verificationText(s), deadlineText(warnAfter, g.Reader()))
+		verificationText(s), deadlineText(warnAfter, g.Reader().Quoted("agent snapshot export --stop")))
 	return err
-}
-
-// deadlineAfter returns the deadline that an export without --warn-after sets, or 0 for none. A missed deadline raises
-// the owner's alarm, so a trial must not start one. If the earlier exports are unknown, a timer must not lose its own.
-func deadlineAfter(age *control.BackupAge) time.Duration {
-	if age == nil {
-		return usualDeadline
-	}
-	last := age.Export
-	switch {
-	case last == nil:
-		return 0
-	case last.Limit != nil: // 0 after --stop, which makes this export a first one
-		return time.Duration(*last.Limit) * time.Second
-	case last.Age != nil && time.Duration(*last.Age)*time.Second <= usualDeadline:
-		return usualDeadline
-	}
-	return 0
-}
-
-func deadlineText(warnAfter time.Duration, r wording.Reader) string {
-	if warnAfter <= 0 {
-		return "The fleet does not expect another export. To be warned when regular exports stop, use --warn-after."
-	}
-	return "The fleet expects the next export within " + control.Span(warnAfter) + ", and reports a missing one as " +
-		"broken.\nIf you do not export regularly, run " + r.Quoted("agent snapshot export --stop") + "."
-}
-
-// feed runs a command with a file piped into it, and fails unless it reads all of that and exits with 0. A small
-// snapshot fits into the pipe, so a completed write proves nothing: feed keeps the reading end, and looks what is left.
-func feed(cmd *exec.Cmd, file io.Reader) error {
-	r, w, err := os.Pipe()
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	defer w.Close()
-	cmd.Stdin = r
-	if err := startPrivately(cmd); err != nil {
-		return err
-	}
-	written := make(chan error, 1)
-	go func() {
-		_, err := io.Copy(w, file)
-		written <- errors.Join(err, w.Close())
-	}()
-	if err := cmd.Wait(); err != nil {
-		return err
-	}
-	if n, _ := r.Read(make([]byte, 1)); n > 0 {
-		return errors.New("exited before it had read the whole snapshot")
-	}
-	// The output may be the copy, which must be on the disk before the export counts.
-	if out, ok := cmd.Stdout.(*os.File); ok {
-		if err := durable.SettleOpen(out); err != nil {
-			return fmt.Errorf("could not sync its output to disk: %w", err)
-		}
-	}
-	return <-written
-}
-
-// startPrivately starts a command whose new files only their owner can read, because a snapshot has all values.
-func startPrivately(cmd *exec.Cmd) error {
-	defer syscall.Umask(syscall.Umask(0o077)) // a child can only inherit it
-	return cmd.Start()
 }
 
 // newestVerified writes a new verified snapshot to a file, or else the newest one that this board keeps: a cluster in

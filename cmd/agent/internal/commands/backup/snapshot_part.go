@@ -17,7 +17,7 @@ import (
 func claimPart(part string) (release func(), err error) {
 	release, err = lockFile(part + ".lock")
 	if errors.Is(err, syscall.EWOULDBLOCK) {
-		return nil, exit.Fail(`another "agent snapshot save" is already writing `+part,
+		return nil, exit.Fail("another command is already writing "+part,
 			"wait for it to finish, or choose another name")
 	}
 	if err != nil {

@@ -12,6 +12,8 @@ import (
 type Group struct {
 	*cli.App
 	Service *host.Service
+	// Dumps returns dump and load, which share their code with the commands for snapshots. It may be nil.
+	Dumps func() []*cobra.Command
 }
 
 // Commands returns the commands in the order in which the help lists them.
@@ -23,6 +25,9 @@ func (g *Group) Commands() []*cobra.Command {
 board and from another computer, and need no PostgreSQL programs there.`,
 		Example: "  agent postgresql dump shop.sql.gz",
 	})
+	if g.Dumps != nil {
+		cmd.AddCommand(g.Dumps()...)
+	}
 	cmd.AddCommand(g.promoteCommand())
 	cmd.AddCommand(g.proxyCommand())
 	cmd.AddCommand(g.serviceCommands()...)

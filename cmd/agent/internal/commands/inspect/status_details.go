@@ -30,6 +30,7 @@ func statusDetails(s control.Status, now time.Time, p output.Palette) string {
 	field("Snapshot:", backupText(s.Backup, s.BackupAge))
 	if s.BackupAge != nil {
 		field("External:", s.BackupAge.CopyWords())
+		field("Dumps:", s.BackupAge.Dump.String())
 	}
 	if s.Members != nil || s.Cluster.Founded {
 		b.WriteByte('\n')

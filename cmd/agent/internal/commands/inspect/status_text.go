@@ -127,6 +127,9 @@ func (l statusLayout) summary(s control.Status) string {
 	field("Database:", databaseText(s))
 	field("Backups:", backupSummary(s.BackupAge))
 	field("SQL:", postgresqlText(s))
+	if s.BackupAge != nil {
+		field("Dumps:", s.BackupAge.Dump.String())
+	}
 	var checks []string
 	for _, c := range s.Checks {
 		text := fmt.Sprintf("%s passes on %d of %s", c.URL, c.Passing, output.Count(c.Boards, "board"))

@@ -1,0 +1,182 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"muster/agent/control"
+	"muster/agent/dumps"
+	"muster/agent/snapshots"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/internal/plain"
+	"muster/internal/problem"
+	"muster/internal/quote"
+	"muster/internal/regular"
+)
+
+// backups are what a recovery takes from the source that the owner has named.
+type backups struct {
+	source   string           // the snapshot in that folder, or else the source itself
+	folder   string           // "" if the source is no folder
+	snapshot control.Snapshot // the one in the folder
+	dump     soundDump        // without a file if there is none
+	// needsRows is true if the boards have PostgreSQL, or are about to set it up, and it is not known to have tables.
+	needsRows bool
+	noSetup   bool // the board that answers is known to have no PostgreSQL
+}
+
+func (b backups) close() { b.dump.file.Close() }
+
+// findBackups also verifies the dump, so that a damaged one is passed over before anything is changed.
+func (g *Group) findBackups(ctx context.Context, how control.Recovery) (b backups, err error) {
+	b.source = how.From
+	if !cli.IsFile(how.From) {
+		return b, nil
+	}
+	if isFolder(how.From) {
+		var fleet control.Origin
+		if b.snapshot, fleet, err = g.newestSnapshot(ctx, how.From, how.OtherFleet); err != nil {
+			return b, err
+		}
+		b.source, b.folder = b.snapshot.Name, how.From
+		if b.dump, err = g.newestDump(ctx, b.folder, fleet, recordedOrigin(b.snapshot)); err != nil {
+			return b, err
+		}
+	}
+	// Only a fleet with PostgreSQL refuses a load, waits for one, or is ready for one.
+	state, err := g.Client().LoadState(ctx, control.Loading{SHA256: "none"})
+	b.noSetup = state.Absent
+	cause := problem.Refused(err).Remedy.Cause
+	b.needsRows = err == nil && !state.Absent || cause == problem.RecoverFirst.Code || cause == problem.RowsOffline.Code
+	return b, nil
+}
+
+// newestDump returns the zero value if the folder has no sound dump of the fleet from which the snapshot comes.
+func (g *Group) newestDump(ctx context.Context, folder string, fleet, snapshot control.Origin) (soundDump, error) {
+	skip := func(path string) { g.Note("skipping " + quote.Text(path) + ", because it is damaged or incomplete") }
+	var files []dumps.File
+	err := snapshots.WalkFolder(ctx, folder, func(path string, info fs.FileInfo) error {
+		switch file, err := dumps.Describe(path, info); {
+		case errors.Is(err, dumps.ErrDamaged):
+			skip(path)
+		case err == nil:
+			files = append(files, file)
+		case !errors.Is(err, dumps.ErrNoDump):
+			return err
+		}
+		return nil
+	})
+	if err != nil {
+		return soundDump{}, unreadableDump(err)
+	}
+	candidates := dumpsOf(files, fleet, snapshot)
+	if foreign := len(files) - len(candidates); foreign > 0 {
+		g.Note("skipping " + plain.Count(foreign, "dump") + " from another or an unknown fleet")
+	}
+	for _, candidate := range candidates {
+		file, err := regular.Open(candidate.Path)
+		if err != nil {
+			return soundDump{}, unreadableDump(err)
+		}
+		dump, err := verifyDump(ctx, file, candidate.Path)
+		if errors.Is(err, dumps.ErrDamaged) {
+			skip(candidate.Path)
+			continue
+		}
+		if err != nil {
+			return dump, unreadableDump(err)
+		}
+		dump.Taken = candidate.Taken
+		return dump, nil
+	}
+	return soundDump{}, nil
+}
+
+// unreadableDump does not pass over a file that cannot be read, because it may be the newest dump.
+func unreadableDump(err error) error {
+	return exit.New(exit.Failed, fmt.Errorf("cannot search for dumps of PostgreSQL: %w", err),
+		problem.Hint("check the drive. Or name a snapshot file with --from, and then load a dump with `agent postgresql load FILE`"))
+}
+
+// dumpsOf returns the dumps that may be the fleet's, newest first. Those of 0.5.0 and 0.6.0 name only their database, so
+// they come last, and are compared with etcd's keys once those are back.
+func dumpsOf(files []dumps.File, fleet, snapshot control.Origin) []dumps.File {
+	if !fleet.Recognizes(snapshot) { // the owner has given --other-fleet
+		fleet = snapshot
+	}
+	var own, unnamed []dumps.File
+	for _, f := range files {
+		switch {
+		case f.Origin != nil && (fleet.Recognizes(*f.Origin) || snapshot.Recognizes(*f.Origin)):
+			own = append(own, f)
+		case f.Origin == nil && f.Database != "":
+			unnamed = append(unnamed, f)
+		}
+	}
+	dumps.NewestFirst(own)
+	dumps.NewestFirst(unnamed)
+	return slices.Concat(own, unnamed)
+}
+
+// backupsText continues the description of a recovery.
+func (g *Group) backupsText(b backups) (text string) {
+	if b.folder != "" {
+		text = "\nThe snapshot was taken " + g.ageText(b.snapshot.Taken) + "."
+	}
+	switch {
+	case b.dump.file != nil:
+		text += "\nAfterwards, " + quote.Text(b.dump.Path) + " is loaded into PostgreSQL, unless the boards still have its tables." +
+			"\nThe dump was taken " + g.ageText(b.dump.Taken) + "."
+		if b.noSetup {
+			text += "\nWarning: the board that answers does not set up PostgreSQL, so that load will fail. To avoid that, " +
+				"first prepare the boards again with --application postgresql."
+		}
+	case b.needsRows:
+		text += "\n" + g.noDumpText(b)
+	}
+	return text
+}
+
+func (g *Group) noDumpText(b backups) string {
+	text := "A snapshot does not contain PostgreSQL's rows"
+	if b.folder != "" {
+		text = "There is no dump of this fleet's PostgreSQL in " + quote.Text(b.folder)
+	}
+	return text + ". Unless a board still has the database, load a dump after the recovery with " +
+		g.Reader().Quoted("agent postgresql load FILE") + ". If you have none, " + g.Reader().Quoted("agent status") +
+		" then shows how to start with an empty database."
+}
+
+// restoreRows is the second half of a recovery. It comes after etcd's, because PostgreSQL needs etcd's keys, and a
+// snapshot would replace those of a database that was loaded first.
+func (g *Group) restoreRows(ctx context.Context, b backups, gone []string) error {
+	if b.dump.file == nil {
+		if b.needsRows {
+			return g.Println(g.noDumpText(b))
+		}
+		return nil
+	}
+	ctx, stop := cli.UntilSignal(ctx)
+	defer stop()
+	if _, err := g.askDatabaseBoard(ctx); err != nil {
+		g.Note(err.Error()) // the load waits for a board that is restarting
+	}
+	l := g.newLoad(b.dump, setupTime, gone)
+	state, err := l.prepare(ctx)
+	if err == nil && b.dump.Origin == nil && !state.Started && state.Database != b.dump.Database {
+		err = exit.Refuse("it is not of the database that the snapshot names", problem.Remedy{})
+	}
+	if problem.Refused(err).Remedy.Cause == problem.DatabaseInUse.Code {
+		return g.Println("The dump was not loaded, because PostgreSQL is running and still has its tables.")
+	}
+	if err != nil {
+		failure := exit.Of(err)
+		return exit.New(failure.Code, fmt.Errorf("etcd was recovered, but the dump was not loaded: %w", failure.Err),
+			failure.Hint.Then(l.again("do not repeat the recovery. To load the dump")))
+	}
+	return l.run(ctx, state)
+}
