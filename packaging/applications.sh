@@ -1,6 +1,5 @@
 #!/bin/sh
 # applications.sh FOLDER: writes FOLDER/NAME/user-data, which selects that application on a card that is prepared by hand.
-# PostgreSQL's folder also gets the script that copies a dump to another computer.
 set -eu
 
 from=$(dirname "$0")/applications
@@ -9,4 +8,3 @@ for setup in "$from"/*/setup.sh; do
 	mkdir -p "$1/$name"
 	sed "s/@APPLICATION@/$name/g" "$from/user-data" >"$1/$name/user-data"
 done
-install -m 755 "$from/copy-dump" "$1/postgresql"

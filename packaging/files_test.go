@@ -72,7 +72,7 @@ func testFiles(t *testing.T, deb string) {
 	programs := []string{"/usr/bin/agent", "/usr/lib/muster/setup"}
 	want = append(want, "/usr/lib/systemd/system/muster-setup.service", "/usr/lib/systemd/system/muster-postgresql.service")
 	for source := range strings.FieldsSeq(run(t, nil, "find", "applications", "-type", "f", "-printf", "%P\n")) {
-		if slices.Contains([]string{"copy-dump", "muster-setup.service", "postgresql/muster-postgresql.service", "user-data"}, source) {
+		if slices.Contains([]string{"muster-setup.service", "postgresql/muster-postgresql.service", "user-data"}, source) {
 			continue
 		}
 		want = append(want, "/usr/lib/muster/"+source)

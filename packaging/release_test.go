@@ -48,8 +48,7 @@ func TestRelease(t *testing.T) {
 	linux, macos := name+"linux_"+runtime.GOARCH, name+"macos_"+runtime.GOARCH
 	archives := []string{name + "card_" + runtime.GOARCH + ".tar.gz", linux + ".tar.gz", macos + ".tar.gz"}
 	want := slices.Sorted(slices.Values(append([]string{card + "/muster.deb", card + "/vendor-data", deb,
-		"applications/k3s/user-data", "applications/postgresql/copy-dump",
-		"applications/postgresql/user-data"}, archives...)))
+		"applications/k3s/user-data", "applications/postgresql/user-data"}, archives...)))
 	inRelease := func(script string) []string {
 		return strings.Fields(run(t, []string{"LC_ALL=C"}, "sh", "-ec", `cd "$0"; `+script, release))
 	}

@@ -2,6 +2,7 @@ package containers
 
 import (
 	"fmt"
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -20,7 +21,7 @@ const (
 )
 
 // TestCardsPostgreSQLDump takes one card through true power cuts in its setup and after a dump, and restores the dump on
-// a blank card.
+// a blank card with stock psql.
 func TestCardsPostgreSQLDump(t *testing.T) {
 	testtier.Long(t)
 	t.Parallel()
@@ -59,7 +60,6 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 			t.Fatalf("%s has changed the dumps from\n%s\nto\n%s", by, before, now)
 		}
 	}
-	// The rows take several of the pieces in which the recipe copies a dump.
 	const rows = 150_000
 	o.types(db.firstWrite, db.command("INSERT INTO notes SELECT md5(n::text) FROM generate_series(1, 150000) n"),
 		db.command("CREATE ROLE app LOGIN PASSWORD 'own'"), db.command("CREATE DATABASE shop OWNER app"))
@@ -71,20 +71,18 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 	unchanged("a power cut", good)
 	must(t, b, "systemctl", "is-active", "muster-postgresql")
 	saved := o.commands("Clients")
-	o.types(append(saved, o.commands("Copy a dump")...)...)
-	o.types(append(saved, "dist/applications/postgresql/copy-dump named.sql.gz $(sed -n '/^host=/{s///p;q}' pg/pg_service.conf)",
-		"cmp pg/dump.sql.gz named.sql.gz")...)
+	o.types(o.commands("Save a dump")...)
+	script, err := exec.Command("git", "show", "472c330:packaging/applications/copy-dump").Output()
+	b.must(err)
+	o.laptop.WriteFile("/root/copy-dump", script, 0o755)
+	o.types(append(saved, "./copy-dump daily.sql.gz", "./copy-dump daily.sql.gz", "! ls daily.sql.gz.kept.*")...)
 
 	emptyCard := fillCard(t, b, 259)
 	dump("not saved: the dump needs more than the ")
+	o.types("agent postgresql dump - | zgrep -q '^COPY public.notes'") // the hint
 	emptyCard()
 	must(t, b, "touch", "--date=90 days ago", dumpDir+"newest.sql.gz")
 	o.awaitStatus("90 days old, and the last attempt was not saved: the dump needs more")
-	if _, err := o.try(t.Context(), strings.Join(append(saved, o.commands("Copy a dump")...), "\n")); err == nil ||
-		!strings.Contains(err.Error(), "newest dump is 90 days old") {
-		t.Errorf("copying a stale dump gives %v", err)
-	}
-	o.types("PGSERVICEFILE=pg/pg_service.conf pg_dumpall -d service=main | grep -q '^COPY public.notes'") // the hint
 	unchanged("a dump that is too large", good)
 	o.types(db.command("TRUNCATE notes"))
 	dump("not saved: the databases have no rows")
@@ -93,7 +91,7 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 	db.add("in an emptied table", 0)
 	dump("saved")
 	dump("saved")
-	if copied := strings.Fields(o.types("sha256sum pg/dump.sql.gz"))[0]; !strings.Contains(dumps(), copied+"  largest.sql.gz") {
+	if copied := strings.Fields(o.types("sha256sum daily.sql.gz"))[0]; !strings.Contains(dumps(), copied+"  largest.sql.gz") {
 		t.Fatalf("small dumps have pushed out %s:\n%s", copied, dumps())
 	}
 
@@ -123,7 +121,8 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 		t.Errorf("the dump would change the roles %q", got)
 	}
 	db.await("the new database", "SELECT 1", 1)
-	o.types(append(saved, restore[0], "psql 'service=main user=app password=own dbname=shop' -c 'CREATE TABLE t ()'")...)
+	o.types(append(saved, "gunzip <pg/dump.sql.gz | psql 'service=main tcp_user_timeout=0' -q -v ON_ERROR_STOP=1",
+		"psql 'service=main user=app password=own dbname=shop' -c 'CREATE TABLE t ()'")...)
 	db.await("the restored rows", "SELECT count(DISTINCT note) FROM notes", rows)
 }
 

@@ -115,7 +115,7 @@ func TestCardsPostgreSQLLastCopy(t *testing.T) {
 		must(t, b, "zgrep", "--quiet", "through the new slot", "/root/kept.sql.gz")
 	}
 	o.laptop.WriteFile("/root/pg/dump.sql.gz", onCard(t, second, "/root/kept.sql.gz"), 0o600)
-	o.types(append(o.commands("Clients"), o.commands("Restore a dump")[0])...)
+	o.types(o.commands("Restore a dump")[0] + " --yes")
 	db.await("the rows of the database that was kept", "SELECT count(*) FROM notes", replicated)
 	db.written = replicated
 	db.add("after the boards have joined the new database", 2)

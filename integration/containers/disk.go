@@ -12,8 +12,22 @@ import (
 // flashed.
 func (b *Board) GiveDisk(mib int) {
 	b.t.Helper()
+	b.format(b.diskImage(), mib)
+}
+
+// stickDir is where a board mounts its USB stick.
+const stickDir = "/mnt/stick"
+
+// GiveStick gives the board an empty USB stick of so many MiB, from its next PowerOn. It stays when the board is flashed.
+func (b *Board) GiveStick(mib int) {
+	b.t.Helper()
+	b.format(filepath.Join(b.dir, "stick"), mib)
+}
+
+func (b *Board) format(image string, mib int) {
+	b.t.Helper()
 	boards.Require(b.t, map[string]string{"mkfs.ext4": "e2fsprogs"})
-	out, err := exec.Command("mkfs.ext4", "-q", "-F", b.diskImage(), fmt.Sprint(mib, "M")).CombinedOutput()
+	out, err := exec.Command("mkfs.ext4", "-q", "-F", image, fmt.Sprint(mib, "M")).CombinedOutput()
 	if err != nil {
 		b.t.Fatalf("board %d: mkfs.ext4: %v: %s", b.Index, err, out)
 	}

@@ -36,8 +36,7 @@ type site struct {
 	loading              sync.WaitGroup
 }
 
-// newSite sets up n boards, by default with Debian 13. The laptop has early.db, a snapshot from before that setup.
-func newSite(t *testing.T, n int, version string) *site {
+func siteSystem(t *testing.T) debian {
 	system := stockSystem
 	if os.Getenv("MUSTER_SUITE") != "" {
 		system.suite = suite(t)
@@ -46,10 +45,15 @@ func newSite(t *testing.T, n int, version string) *site {
 	system.with = "patroni"
 	system.more = []string{"cloud-init", "patroni", "python3-etcd", "python3-idna", "postgresql-common", "postgresql-client", "locales",
 		map[Suite]string{bookworm: "libllvm14", newest: "libllvm19"}[system.suite]}
+	return system
+}
+
+// newSite sets up n boards, by default with Debian 13. The laptop has early.db, a snapshot from before that setup.
+func newSite(t *testing.T, n int, version string) *site {
 	if *siteReleased {
 		version = releasedVersion
 	}
-	s := &site{cardOwner: newCardOwnerOn(t, n, system), away: map[*Board]bool{}, version: version,
+	s := &site{cardOwner: newCardOwnerOn(t, n, siteSystem(t)), away: map[*Board]bool{}, version: version,
 		healLimit: 10 * time.Minute, wellLimit: 2 * time.Minute}
 	s.in = slices.Clone(s.boards)
 	s.providePackage(version)

@@ -35,6 +35,7 @@ card=$dir
 [ ! -e "$dir/volume.img" ] || { card=$dir/volume; mount -o loop,noinit_itable "$dir/volume.img" "$card"; }
 mount -t overlay overlay -o lowerdir="$base",upperdir="$card/upper",workdir="$card/work" "$dir/root"
 [ ! -e "$dir/disk" ] || mount -o loop,X-mount.mkdir "$dir/disk" "$dir/root/var/lib/muster"
+[ ! -e "$dir/stick" ] || mount -o loop,X-mount.mkdir "$dir/stick" "$dir/root` + stickDir + `"
 mount --bind "$network" "$dir/network"
 mount -t tmpfs -o mode=755 tmpfs /run
 export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 SYSTEMD_NSPAWN_LOCK=0

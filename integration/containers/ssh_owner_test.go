@@ -29,17 +29,32 @@ type sshOwner struct {
 	folder string // of the archive
 }
 
-func newSSHOwner(t *testing.T, n int) sshOwner {
+func newSSHOwner(t *testing.T, n int) sshOwner { return newSSHOwnerOn(t, n, sshSystem) }
+
+// newSSHOwnerOn is for boards with another image.
+func newSSHOwnerOn(t *testing.T, n int, system debian) sshOwner {
 	boards.Require(t, Needed())
 	laptopArchive(t, firstVersion) // before the boards compete with the compiler
-	f := New(t, n+1, Image{over: sshSystem})
+	f := New(t, n+1, Image{over: system})
+	f.Board(n + 1).Flash(Image{over: sshSystem})
 	f.PowerOn()
 	o := sshOwner{t: t, lab: f.lab, laptop: f.Board(n + 1), boards: f.Boards()[:n]}
 	o.folder = unpackArchive(t, o.laptop, firstVersion)
-	key := o.types("mkdir -m 700 .ssh; ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519 && cat .ssh/id_ed25519.pub")
+	o.types("mkdir -m 700 .ssh; ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519")
 	var config strings.Builder
 	for _, b := range o.boards {
 		fmt.Fprintf(&config, "Host pi%d\n  HostName %s\n", b.Index, b.Address())
+	}
+	o.addLogins()
+	o.laptop.WriteFile(laptopHome+"/.ssh/config",
+		[]byte("Include first.conf\n"+config.String()+"Host *\n  User pi\n  StrictHostKeyChecking accept-new\n"), 0o644)
+	return o
+}
+
+// addLogins gives boards with new cards the user pi.
+func (o sshOwner) addLogins() {
+	t, key := o.t, o.types("cat .ssh/id_ed25519.pub")
+	for _, b := range o.boards {
 		b.WriteFile("/root/.ssh/authorized_keys", []byte(key+"\n"), 0o600)
 		b.WriteFile("/run/password", []byte("pi:"+sudoPassword+"\n"), 0o600)
 	}
@@ -47,9 +62,6 @@ func newSSHOwner(t *testing.T, n int) sshOwner {
 		return obey(t.Context(), b, "/root", `set -e; useradd --create-home --groups sudo --shell /bin/bash pi
 			chpasswd </run/password; rm /run/password; cp -r .ssh /home/pi; chown -R pi: /home/pi`)
 	})
-	o.laptop.WriteFile(laptopHome+"/.ssh/config",
-		[]byte("Include first.conf\n"+config.String()+"Host *\n  User pi\n  StrictHostKeyChecking accept-new\n"), 0o644)
-	return o
 }
 
 // configure gives the owner's ssh settings that override the usual ones.
