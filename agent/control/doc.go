@@ -12,6 +12,11 @@
 // asks the other boards over encrypted gossip. A [RemoteServer] offers the fleet-wide routes to other computers that
 // have the fleet's secret. A new route is closed to them until it is added to remoteRoutes.
 //
+// # Large files
+//
+// A file crosses a poor link as a [Transfer]. The board holds it in [Transfers], and [Client.Fetch] and [Client.Upload]
+// continue at the missing byte after each gap. [Client.AcrossGaps] repeats the short requests around a transfer.
+//
 // # Compatibility
 //
 // Users' programs rely on the JSON keys, the exit codes and the names of the states. You may add new ones, but must not

@@ -14,11 +14,23 @@ import (
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/scenarios/internal/terminal"
+	"muster/internal/testbuild"
 	"muster/internal/testtier"
 )
 
 // noiseSize is the size of the values in a distant fleet. They cannot be compressed, so they all cross the link.
 const noiseSize = 3_000_000
+
+func putNoise(f *fleet.Fleet, b *boards.Board) {
+	client, value := f.LocalClient(b), make([]byte, noiseSize/10)
+	f.AwaitWrites(client)
+	for n := range 10 {
+		rand.Read(value)
+		if _, err := client.Put(f.T.Context(), fmt.Sprint("noise/", n), string(value)); err != nil {
+			f.T.Fatal(err)
+		}
+	}
+}
 
 // distantOwner has one board behind an ssh host with a slow link.
 type distantOwner struct {
@@ -30,14 +42,7 @@ func newDistantOwner(t *testing.T, bitsPerSecond int) distantOwner {
 	f := fleet.New(t, 3)
 	o := distantOwner{board: f.Board(1), sshHost: f.Board(3)}
 	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, o.board)
-	client, value := f.LocalClient(o.board), make([]byte, noiseSize/10)
-	f.AwaitWrites(client)
-	for n := range 10 {
-		rand.Read(value)
-		if _, err := client.Put(t.Context(), fmt.Sprint("noise/", n), string(value)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	putNoise(f, o.board)
 	o.Laptop = terminal.NewLaptop(f, f.Board(2), p)
 	o.site = f.OpenSite(o.Board, o.sshHost)
 	o.namesTheHost()
@@ -173,4 +178,16 @@ func TestLaptop_SavesASnapshotFromAFullBoard(t *testing.T) {
 	o.types("agent wait --for writes $P", 0)
 	b.FillDisk()
 	o.types("agent snapshot save lab.db $P && agent snapshot verify ./lab.db", 0, "directly from etcd", "intact")
+}
+
+func TestLaptop_TransfersToABoardFromTheVersionBefore(t *testing.T) {
+	testtier.Long(t)
+	f, upgrade, _ := fleet.NewBetween(t, testbuild.Before(t), 2)
+	b := f.Board(1)
+	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, b)
+	putNoise(f, b)
+	upgrade() // the board's agent keeps running, so only the laptop has the new version
+	o := owner{Laptop: terminal.NewLaptop(f, f.Board(2), p)}
+	o.types("agent snapshot save lab.db $P && agent etcdctl $P del noise/3", 0, "verified")
+	o.types("agent restore lab.db --yes $P", 0, "1 deleted key restored")
 }

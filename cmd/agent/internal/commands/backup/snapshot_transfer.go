@@ -33,8 +33,11 @@ func (g *Group) takeFile(ctx context.Context, path string) (control.Snapshot, er
 	if s, unknown := g.Client().Status(ctx); unknown == nil && s.Cluster.Quorum != nil && !*s.Cluster.Quorum {
 		return control.Snapshot{}, errNoQuorum()
 	}
-	g.Note(g.Reader().Fact(problem.Of(err).Fault) + ". Copying the snapshot directly from etcd, which starts again if " +
-		"the connection is lost")
+	why := g.Reader().Fact(problem.Of(err).Fault)
+	if problem.Refused(err).Remedy.Cause == problem.RemoteNoChanges.Code {
+		why = "the board's version of Muster cannot prepare a download"
+	}
+	g.Note(why + ". Copying the snapshot directly from etcd, which starts again if the connection is lost")
 	return g.copyFromEtcd(ctx, path)
 }
 
