@@ -12,19 +12,18 @@ import (
 	"muster/internal/testtier"
 )
 
-// loadSite is three boards with PostgreSQL, of which the first has a USB stick.
+// loadSite is three boards with PostgreSQL.
 type loadSite struct {
 	cardOwner
 	db *notes
 }
 
-func newLoadSite(t *testing.T) loadSite {
+func newLoadSite(t *testing.T, equip func(*Board)) loadSite {
 	s := loadSite{cardOwner: newCardOwnerOn(t, 3, siteSystem(t))}
 	_, s.db = s.preparePostgreSQL("sed -i 's/#healthy_for: auto/healthy_for: 2s/' pg/muster.yaml")
 	for _, b := range s.boards {
-		b.GiveCard()
+		equip(b)
 	}
-	s.boards[0].GiveStick(1024)
 	s.switchOn(s.boards...)
 	s.awaitProgress(len(s.boards), setupFinished)
 	s.awaitStatus("^All is well")
@@ -78,7 +77,11 @@ func (s loadSite) dropEverything() {
 // TestPostgreSQLLoad interrupts loads in several ways, and repeats them as their hints say.
 func TestPostgreSQLLoad(t *testing.T) {
 	testtier.Long(t)
-	s := newLoadSite(t)
+	s := newLoadSite(t, func(b *Board) {
+		if b.GiveCard(); b.Index == 1 {
+			b.GiveStick(1024)
+		}
+	})
 	s.types(s.sql(`-c "CREATE ROLE app LOGIN PASSWORD 'own'" -c 'CREATE DATABASE shop OWNER app' -c 'CREATE TABLE notes AS SELECT 1 n' ` +
 		`-c '\c shop' -c 'CREATE TABLE sales AS SELECT n, md5(n::text) FROM generate_series(1, 2000000) n'`))
 	mustBeWhole := func() {

@@ -161,8 +161,8 @@ func TestRebuildASite(t *testing.T) {
 	s.fails(5, "agent postgresql load backup/shop.sql.gz --yes", "already has tables")
 
 	s.loseAllBoards()
-	s.install(0, "agent recover --from")
-	s.fails(5, "agent postgresql load backup/shop.sql.gz --yes", "agent recover --from")
+	s.install(0, "--from FOLDER")
+	s.fails(5, "agent postgresql load backup/shop.sql.gz --yes", "--from FOLDER")
 	s.types("head -c 100000 backup/shop.sql.gz >backup/cut.sql.gz; mkdir keys; cp backup/shop.db keys")
 	mustContain(t, s.types("agent recover --from keys --check"), "There is no dump", "agent postgresql load FILE")
 	said := s.dropTwice("agent recover --from backup --yes", 1_500_000)
@@ -170,7 +170,7 @@ func TestRebuildASite(t *testing.T) {
 	mustBeBack()
 
 	s.loseAllBoards()
-	s.install(0, "agent recover --from")
+	s.install(0, "--from FOLDER")
 	said, err := tryWithin(t.Context(), setupLimit, keeper, "sh", "-c", "agent recover --from "+stickDir+" --yes 2>&1")
 	if t.Log(said); err != nil {
 		t.Fatal(err)
