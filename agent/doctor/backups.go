@@ -39,5 +39,8 @@ func backups(r control.Reports) []Finding {
 	default:
 		found(problem.NewestCopy.Fine(text))
 	}
+	if d := b.Dump; d != nil && !d.Newest.Overdue() && !d.Copy.Overdue() {
+		found(problem.NewestCopy.Fine("PostgreSQL: " + d.String()))
+	}
 	return all
 }

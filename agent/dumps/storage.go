@@ -180,4 +180,6 @@ type Daily struct {
 	Made time.Time `json:"made"`
 	// TooLarge is true if the card had no room for it. It is then taken again for the storage.
 	TooLarge bool `json:"too_large"`
+	// Empty is true if a later attempt has found no rows.
+	Empty bool `json:"empty"`
 }

@@ -75,6 +75,9 @@ func (s *service) changeServer(ctx context.Context, o observation, plan decision
 	if plan.RenewSlots {
 		err = errors.Join(err, s.server.renewSlots(ctx))
 	}
+	if plan.AwaitLoad {
+		err = errors.Join(err, awaitLoad(ctx, localTarget(s.config.config)))
+	}
 	if plan.LockOut {
 		err = errors.Join(err, s.lockOut(ctx, o.Config.Passwords, plan.SetRoles))
 	}

@@ -80,7 +80,8 @@ func (f dumpFolder) daily() (d dumps.Daily, hasRows bool) {
 	} else {
 		d.TooLarge = true
 	}
-	return d, exists(f.path(failedMark)) || d.Made.After(modified(f.path(noRowsMark)))
+	d.Empty = modified(f.path(noRowsMark)).After(d.Made)
+	return d, exists(f.path(failedMark)) || !d.Made.IsZero() && !d.Empty
 }
 
 // keepEarlierDatabase is for a fleet that has started over. The dumps so far may be all that is left of the old database.

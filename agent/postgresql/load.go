@@ -67,6 +67,19 @@ func load(ctx context.Context, primary target, file io.Reader) error {
 	return err
 }
 
+// awaitLoad leaves a database with tables alone. It is the old one, whose board has returned in time.
+func awaitLoad(ctx context.Context, primary target) error {
+	if contents, err := readContents(ctx, primary); err != nil || contents.Table != "" {
+		return err
+	}
+	l := &loader{target: primary}
+	defer l.unlock()
+	if err := l.lock(ctx); err != nil {
+		return err
+	}
+	return l.begin(ctx, 0)
+}
+
 func (l *loader) run(ctx context.Context, statements string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepLimit)
 	defer cancel()

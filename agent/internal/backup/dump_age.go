@@ -47,7 +47,12 @@ func (c Config) observeDumps(d *DumpPoints, before *dumps.Daily, now time.Time) 
 		c.note(&d.Board, now.Sub(daily.Made))
 	}
 	for _, k := range d.all() {
-		k.Behind = k.Behind || c.Database.HasRows
+		if c.Database.HasRows {
+			k.Behind = true
+		} else if k.Behind && daily.Empty { // the next rows get the full time for their dump
+			k.Revision++
+			k.Behind, k.Lag = false, 0
+		}
 	}
 }
 

@@ -36,6 +36,8 @@ func TestDumpsAreOverdue(t *testing.T) {
 		"no rows": {to: "/mnt", days: []today{{}, {}, {}}, ages: "no dump yet, no external copy yet"},
 		"no rows any more": {to: "/mnt", days: []today{{true, true, true, false}, {}, {}},
 			ages: "last dump 3d ago, last external copy 3d ago"},
+		"and new ones": {to: "/mnt", days: []today{{true, true, true, false}, {}, {}, {true, true, false, false}},
+			ages: "last dump 1d ago, last external copy 4d ago"},
 		"an export by hand": {days: []today{{true, true, false, true}, {true, true, false, false}, {true, true, false, false}},
 			ages: "last dump 1d ago, last external copy 3d ago"},
 		"the exports have stopped": {deadline: 2 * day, days: []today{{true, true, false, true}, {true, true, false, false}, {true, true, false, false}},
@@ -50,6 +52,7 @@ func TestDumpsAreOverdue(t *testing.T) {
 			if cfg.Database.HasRows = d.rows; d.card {
 				cfg.Database.Daily = dumps.Daily{Made: now}
 			}
+			cfg.Database.Daily.Empty = !d.rows
 			if d.medium {
 				cfg.note(&own.Dumps.Medium, 0)
 			}

@@ -25,7 +25,9 @@ type Plan struct {
 	SetRoles   bool // give both roles the passwords in Config
 	LockOut    bool // end their network sessions
 	RenewSlots bool
-	Refusal    Refusal
+	// AwaitLoad marks a database that was created for a dump as if its load had begun, unless it has tables.
+	AwaitLoad bool
+	Refusal   Refusal
 
 	AskSource    bool
 	AskPositions bool
@@ -181,6 +183,8 @@ func (p *pass) tendPrimary() {
 		return
 	}
 	p.plan.RenewSlots = p.Server.InvalidSlots
+	// Otherwise a client could begin to use the empty database, and a load that never comes would go unnoticed.
+	p.plan.AwaitLoad = p.Keys.Value(SealKey) == startOverSeal && !p.Server.Loading
 	p.write(p.publishPasswords()...)
 	p.write(p.Keys.set(versionKey, p.Config.Version)...)
 	p.write(p.applyDefaults()...)

@@ -67,6 +67,10 @@ func TestABoardCreatesTheDatabaseForALoad(t *testing.T) {
 	if after(f, 0); f.Keys.Value(FounderKey) != "me" || f.Keys.Value(settingsKey) != settings {
 		t.Errorf("the keys are %v", f.Keys.Entries)
 	}
+	asPrimary(&f)
+	if plan := after(f, 0); !plan.AwaitLoad || after(f, 0).AwaitLoad {
+		t.Error("the new primary does not mark its database exactly once")
+	}
 }
 
 func TestWhatALoadMayReplace(t *testing.T) {

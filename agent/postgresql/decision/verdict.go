@@ -23,6 +23,8 @@ const (
 	setupLimit = 15 * time.Minute
 	// replicaLimit covers a replica's start, and its change to a new primary.
 	replicaLimit = time.Minute
+	// loadLimit covers the time from the creation of a database until its load begins.
+	loadLimit = 30 * time.Second
 	// named is how many boards one sentence names.
 	named = 5
 )
@@ -219,7 +221,7 @@ func (j *judgement) judgeWrites() {
 	case !s.FailsWrites():
 	case r.Refusing:
 		j.add(j.refusal())
-	case r.Load == LoadRuns:
+	case r.Load == LoadRuns, r.Load == LoadStopped && lasted < loadLimit:
 		j.busy("PostgreSQL is loading a dump")
 	case r.Load == LoadStopped:
 		j.add(problem.WritesFail.Found("PostgreSQL is read-only, because the load of a dump has stopped halfway").

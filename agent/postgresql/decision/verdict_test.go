@@ -49,7 +49,7 @@ func TestVerdict(t *testing.T) {
 
 		"a dump is being loaded": {facts: primaryWith(func(r *Report) { r.Writable, r.Load = false, LoadRuns }), lasted: time.Hour,
 			summary: strings.Replace(whole, "boss", "boss (not taking writes)", 1), busy: "loading a dump"},
-		"its load has stopped": {facts: primaryWith(func(r *Report) { r.Writable, r.Load = false, LoadStopped }),
+		"its load has stopped": {facts: primaryWith(func(r *Report) { r.Writable, r.Load = false, LoadStopped }), lasted: loadLimit,
 			summary: strings.Replace(whole, "boss", "boss (not taking writes)", 1), problems: "writes broken", says: "agent postgresql load FILE"},
 
 		"a failover": {facts: offline("b"), lasted: 59 * time.Second, summary: "no primary", busy: "waiting for a primary"},

@@ -29,7 +29,7 @@ func (p *Program) addLaptopFlags(root *cobra.Command) {
 	p.Laptop = cli.Laptop{}
 	for _, command := range append(slices.Collect(maps.Keys(problem.RemoteVerbs)), "upgrade", "reboot", "") {
 		cmd, _, _ := root.Find(strings.Fields(command))
-		if cmd == root && command != "" {
+		if cli.CommandName(cmd) != command {
 			continue // the tests of one group run without the others
 		}
 		flags := cmd.Flags()

@@ -12,6 +12,7 @@ import (
 	"muster/agent/snapshots"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/plain"
 	"muster/internal/problem"
 	"muster/internal/quote"
@@ -130,7 +131,7 @@ func (g *Group) backupsText(b backups) (text string) {
 	switch {
 	case b.dump.file != nil:
 		text += "\nAfterwards, " + quote.Text(b.dump.Path) + " is loaded into PostgreSQL, unless the boards still have its tables." +
-			"\nThe dump was taken " + g.ageText(b.dump.Taken) + "."
+			"\nThe dump was taken " + g.ageText(b.dump.Taken) + ", and has " + output.Size(&b.dump.Size) + "."
 		if b.noSetup {
 			text += "\nWarning: the board that answers does not set up PostgreSQL, so that load will fail. To avoid that, " +
 				"first prepare the boards again with --application postgresql."
