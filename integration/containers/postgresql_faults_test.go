@@ -255,7 +255,7 @@ func (s *site) leaveAndCopyAgain() {
 	b := s.primary()
 	said := s.remove(b, "agent leave --yes --board")
 	primary := s.primary()
-	s.editRules(primary, "1i hostssl replication replicator " + b.Address() + "/32 password")
+	s.editRules(primary, "1i hostssl replication replicator "+b.Address()+"/32 password")
 	const log = "journalctl --identifier=patroni --output=cat | grep -E 'channel binding required|replica has been created'"
 	outside.Eventually(s.t, "the new card tries to copy the database", setupLimit, func(ctx context.Context) error {
 		_, err := try(ctx, b, "sh", "-c", log)
