@@ -225,6 +225,7 @@ func (b *hintBoard) fill(command string) string {
 		{`--profile lab.yaml`, "--profile " + b.dir + "/lab.yaml"},
 		{`(--out|save)` + hole, "$1 " + b.dir + "/out" + strconv.Itoa(rand.Int())},
 		{`--prefix` + hole, "--prefix kept"},
+		{`--print-value-only %s`, "--print-value-only kept"},
 		{`(--from|restore|verify|kept|--skip-hash-check) (%s|FILE|SNAPSHOT)`, "$1 " + b.dir + "/lab.db"},
 		{`--from FOLDER`, "--from " + b.dir},
 		{`(delete|delete --\w+) PREFIX`, "$1 kept"},

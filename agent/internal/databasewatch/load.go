@@ -41,7 +41,10 @@ func (w *Watch) prepareLoad(ctx context.Context, l control.Loading, startOver bo
 		return control.LoadState{Waiting: step.Waiting, Creates: step.Creates, Database: step.Database}, step.Refusal.Err()
 	}
 	contents, err := w.service.Contents(ctx)
-	if err != nil { // usually this board is still being set up, or has yet to learn of a new primary or its password
+	if err != nil && !postgresql.SetupDone() {
+		return control.LoadState{Waiting: "waiting for this board to finish its setup"}, nil
+	}
+	if err != nil { // usually this board has yet to learn of a new primary or its password
 		return control.LoadState{Waiting: "waiting until the primary can be reached: " + err.Error()}, nil
 	}
 	return control.LoadState{Unfinished: contents.Loading, Databases: contents.Databases}, contents.Refusal(l.Version).Err()
@@ -170,7 +173,7 @@ func (w *Watch) creationStep() string {
 	if slices.ContainsFunc(w.judged.Load().Boards, func(b decision.Board) bool {
 		return b.Online && b.Report != nil && b.Report.State != decision.Installing
 	}) {
-		return "waiting for a board to create the database"
+		return decision.AwaitsCreation
 	}
 	return "waiting for the boards to install PostgreSQL"
 }

@@ -69,6 +69,9 @@ func (k Keys) nameDatabase() bool {
 	return k.Value(IdentifierKey) != "" || k.hasSeal() || k.has(settingsKey) && k.Value(SealKey) != startOverSeal
 }
 
+// AwaitsCreation is one of the things that a load waits for.
+const AwaitsCreation = "waiting for a board to create the database"
+
 // LoadStep is what has to happen before a dump can be loaded. The zero value means that there is a primary to load it into.
 type LoadStep struct {
 	Refusal problem.Problem
@@ -108,8 +111,10 @@ func PlanLoad(f Fleet, k Keys, v Verdict, gone []string) LoadStep {
 		return awaitPrimary(v, plain.List(namesOf(holders), named)+" may have the database")
 	case !k.nameDatabase():
 		return LoadStep{Creates: true}
-	case k.has(FounderKey) || k.has(LeaderKey) || len(k.members()) > 0: // those from a snapshot expire within a minute
-		return LoadStep{Waiting: "waiting until no Patroni is running"}
+	case k.has(FounderKey):
+		return LoadStep{Waiting: AwaitsCreation}
+	case k.has(LeaderKey) || len(k.members()) > 0: // those from a snapshot do so within a minute
+		return LoadStep{Waiting: "waiting for the keys of the former Patroni members to expire"}
 	}
 	return LoadStep{Creates: true, StartOver: k.startOver(), Database: k.Value(IdentifierKey)}
 }

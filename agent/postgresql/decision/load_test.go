@@ -22,7 +22,7 @@ func TestPlanLoad(t *testing.T) {
 		"all cards are new":                {facts: blankBoards, want: "starts over"},
 		"and still install":                {facts: all(blankBoards, reports("c", Report{State: Installing})), want: "starts over"},
 		"and etcd is new too":              {facts: all(blankBoards, noKeys), want: "creates"},
-		"the snapshot names a primary":     {facts: all(blankBoards, key(LeaderKey, "boss")), want: "no Patroni"},
+		"the snapshot names a primary":     {facts: all(blankBoards, key(LeaderKey, "boss")), want: "to expire"},
 		"the agent has just started":       {facts: all(blankBoards, func(f *Facts) { f.Fleet.Informed = false }), want: "reports"},
 		"the board with the rows is off":   {facts: all(blankBoards, holder, offline("c")), want: "newer rows may be on you"},
 		"an unknown board is off":          {facts: all(blankBoards, unheard("c"), offline("c")), want: "newer rows may be on you"},

@@ -210,7 +210,7 @@ func (g *Group) recoverEtcd(ctx context.Context, o cli.OperationOptions, how con
 	if over, err := g.followEarlierRecovery(ctx, o, digest, piped, how.Replace); over { // an upload takes time
 		return err
 	}
-	if err := g.Confirm(ctx, o.Yes, plan+more+"\n"+estimate.Recovery(source)); err != nil {
+	if err := g.Confirm(ctx, o.Yes, plan+"\n"+estimate.Recovery(source)+more); err != nil {
 		return err
 	}
 	progress := recoveryProgress{before: before, source: source.Name, here: source.Snapshot != nil}
