@@ -10,9 +10,11 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/wake"
 	"muster/agent/postgresql/decision"
 	"muster/internal/linux"
 )
@@ -66,7 +68,19 @@ func handleDumps(mux *http.ServeMux, s *shared, log zerolog.Logger) {
 	route("PUT "+loadPath, func(_ http.ResponseWriter, r *http.Request) error {
 		_, primary := s.targets()
 		defer s.wake.Send()
-		err := load(r.Context(), primary, r.Body)
+		ctx, end := context.WithCancelCause(r.Context())
+		defer end(nil)
+		go func() { // a primary without power does not close its connections
+			for wake.Sleep(ctx, time.Second) {
+				if _, now := s.targets(); now.settings != "" && now.settings != primary.settings {
+					end(errors.New("another board has become PostgreSQL's primary"))
+				}
+			}
+		}()
+		err := load(ctx, primary, r.Body)
+		if err != nil && ctx.Err() != nil {
+			err = context.Cause(ctx)
+		}
 		log.Info().AnErr("error", err).Msg("the load of a dump has ended")
 		return err
 	})

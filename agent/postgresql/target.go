@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/url"
-	"os"
 	"os/exec"
 	"strings"
 	"time"
@@ -78,8 +77,7 @@ func (t target) tool(ctx context.Context, name, settings string, args ...string)
 func newTool(ctx context.Context, name string, args ...string) *tool {
 	t := &tool{Cmd: exec.CommandContext(ctx, name, args...)}
 	t.Stderr = &t.complaints
-	t.Cancel = func() error { return t.Process.Signal(os.Interrupt) } // psql then cancels its statement
-	t.WaitDelay = 5 * time.Second
+	t.WaitDelay = time.Second
 	return t
 }
 
