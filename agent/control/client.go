@@ -36,8 +36,8 @@ func (deniedError) Unwrap() []error { return []error{ErrNoAgent, fs.ErrPermissio
 type Client struct {
 	socket string // "" if the agent is on another machine
 	http   *http.Client
-	logIn  func(context.Context) error // may be nil
-	note   func(text string)           // tells the user about a gap in the connection; nil on the control socket
+	fleet  FleetTransport    // nil unless the client comes from NewLoginClient
+	note   func(text string) // tells the user about a gap in the fleet's connection
 }
 
 // ErrRefused means that the agent has refused a request, for example because it would cost the quorum or lose data.
@@ -183,8 +183,8 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 
 func (c *Client) send(req *http.Request) (*http.Response, error) {
 	path := req.URL.RequestURI()
-	if c.logIn != nil {
-		_ = c.logIn(req.Context()) // the request then reports a failure
+	if c.fleet != nil {
+		_ = c.fleet.LogIn(req.Context()) // the request then reports a failure
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {

@@ -52,15 +52,23 @@ func RemoteHandler(a Agent, directory func(context.Context) (Directory, error)) 
 // NewRemoteClient returns a client for the agent on another machine. It returns the transport's errors unchanged. Its
 // timeout is long enough for the transport to search for a board twice.
 func NewRemoteClient(transport http.RoundTripper) *Client {
-	return &Client{http: &http.Client{Transport: transport, Timeout: 90 * time.Second}, note: func(string) {}}
+	return &Client{http: &http.Client{Transport: transport, Timeout: 90 * time.Second}}
 }
 
-// NewLoginClient is NewRemoteClient for a transport that needs a login. logIn is called before each request, and may
-// ask for a password, so the request's timeout begins only afterwards. note is told when the client begins to wait for
-// a lost connection.
-func NewLoginClient(transport http.RoundTripper, logIn func(context.Context) error, note func(text string)) *Client {
-	c := NewRemoteClient(transport)
-	c.logIn, c.note = logIn, note
+// FleetTransport leads from another machine to the boards.
+type FleetTransport interface {
+	http.RoundTripper
+	// LogIn is called before each request. It may ask for a password, so the request's timeout begins only afterwards.
+	LogIn(context.Context) error
+	// Target returns the board that gets the command's changes, or the zero value if no board has answered yet.
+	Target() Whereabouts
+}
+
+// NewLoginClient is NewRemoteClient for a transport that may need a login, and may lose its connection for a while. note
+// is told when the client begins to wait for that.
+func NewLoginClient(fleet FleetTransport, note func(text string)) *Client {
+	c := NewRemoteClient(fleet)
+	c.fleet, c.note = fleet, note
 	return c
 }
 

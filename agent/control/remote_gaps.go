@@ -36,7 +36,7 @@ func (c *Client) resume(ctx context.Context, progress func() int64, try func(con
 	for {
 		before := progress()
 		err := try(ctx)
-		if ctx.Err() != nil || !isGap(err) || !c.hasReachedRemoteBoard() {
+		if ctx.Err() != nil || !isGap(err) || c.fleet == nil || c.fleet.Target().ID == "" {
 			return err
 		}
 		if gapBegan.IsZero() || progress() > before {
@@ -56,12 +56,4 @@ func (c *Client) resume(ctx context.Context, progress func() int64, try func(con
 
 func isGap(err error) bool {
 	return errors.Is(err, ErrLost) || errors.Is(err, ErrNoAgent) || errors.Is(err, context.DeadlineExceeded)
-}
-
-// hasReachedRemoteBoard tells a gap from a fleet that cannot be reached at all, which is reported at once.
-func (c *Client) hasReachedRemoteBoard() bool {
-	if fleet, ok := c.http.Transport.(interface{ Target() Whereabouts }); ok {
-		return fleet.Target().ID != ""
-	}
-	return c.socket == ""
 }

@@ -30,6 +30,8 @@ func TestRemoteHandlerTakesNoRequests(t *testing.T) {
 // prompting is a transport whose user takes until a certain time to type a password.
 type prompting struct{ typed time.Time }
 
+func (prompting) Target() Whereabouts { return Whereabouts{} }
+
 func (p prompting) LogIn(context.Context) error {
 	time.Sleep(time.Until(p.typed))
 	return nil
@@ -45,7 +47,7 @@ func (p prompting) RoundTrip(req *http.Request) (*http.Response, error) {
 func TestTimeoutBeginsAfterTheLogin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ssh := prompting{time.Now().Add(5 * time.Minute)}
-		if _, err := NewLoginClient(ssh, ssh.LogIn, nil).Status(t.Context()); err != nil {
+		if _, err := NewLoginClient(ssh, nil).Status(t.Context()); err != nil {
 			t.Error(err)
 		}
 	})

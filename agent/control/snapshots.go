@@ -197,7 +197,7 @@ func (c *Client) ImportSnapshot(ctx context.Context, file io.Reader) (Snapshot, 
 }
 
 // HoldSnapshot is like ImportSnapshot, but the agent removes the file when ctx or this process ends. To another
-// machine, an io.SectionReader or a bytes.Reader is sent across gaps in the connection.
+// machine, an io.SectionReader is sent across gaps in the connection.
 func (c *Client) HoldSnapshot(ctx context.Context, file io.Reader) (s Snapshot, err error) {
 	return c.hold(ctx, "held", file)
 }
@@ -261,5 +261,5 @@ func (c *Client) DiscardUpload(ctx context.Context, name string) error {
 func (c *Client) withoutTimeout() *Client {
 	http := *c.http
 	http.Timeout = 0
-	return &Client{socket: c.socket, http: &http, logIn: c.logIn, note: c.note}
+	return &Client{socket: c.socket, http: &http, fleet: c.fleet, note: c.note}
 }

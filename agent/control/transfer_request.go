@@ -16,17 +16,11 @@ const smallUpload = 128 << 10
 // uploadKey is the query parameter with which a request names an upload that takes the place of its body.
 const uploadKey = "upload"
 
-// wholeFile can be read more than once, like an io.SectionReader or a bytes.Reader.
-type wholeFile interface {
-	io.ReaderAt
-	Size() int64
-}
-
-// sendFile makes a request whose body is a file. If that is a wholeFile and goes to another machine, it is uploaded
+// sendFile makes a request whose body is a file. If that is an io.SectionReader for another machine, it is uploaded
 // first, and the request is repeated across gaps in the connection. send adds the query to its path.
 func (c *Client) sendFile(ctx context.Context, file io.Reader,
 	send func(ctx context.Context, query url.Values, body io.Reader) error) error {
-	whole, ok := file.(wholeFile)
+	whole, ok := file.(*io.SectionReader)
 	if !ok || c.socket != "" {
 		return send(ctx, url.Values{}, file)
 	}

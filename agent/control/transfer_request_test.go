@@ -17,6 +17,10 @@ import (
 	"muster/internal/signed"
 )
 
+func whole(content []byte) io.Reader {
+	return io.NewSectionReader(bytes.NewReader(content), 0, int64(len(content)))
+}
+
 // loseResponse loses the first response to a path. The board does not notice it, as behind an ssh host.
 type loseResponse struct {
 	http.RoundTripper
@@ -61,7 +65,6 @@ func TestRolloutStartsOverAPoorLink(t *testing.T) {
 			mux := http.NewServeMux()
 			handleSignedRequests(mux, s, nil)
 			l.next = httptest.NewTestServer(t, mux).Client().Transport
-			l.client = NewRemoteClient(l.next)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -69,13 +72,13 @@ func TestRolloutStartsOverAPoorLink(t *testing.T) {
 				l, starter, bundle := newPoorLink(t, 0, time.Minute), &onceStarter{}, noise(c.size)
 				handleSignedRequests(l.mux, starter, l.board)
 				c.prepare(t, l, starter)
-				if err := l.client.StartSigned(t.Context(), bytes.NewReader(bundle)); err != nil || !bytes.Equal(starter.got, bundle) {
+				if err := l.client.StartSigned(t.Context(), whole(bundle)); err != nil || !bytes.Equal(starter.got, bundle) {
 					t.Fatalf("%d of %d bytes arrived: %v", len(starter.got), len(bundle), err)
 				}
 				if l.every > 0 && l.notes != 2 {
 					t.Errorf("%d gaps were reported", l.notes)
 				}
-				if err := l.client.StartSigned(t.Context(), bytes.NewReader(bundle)); !errors.Is(err, ErrRefused) {
+				if err := l.client.StartSigned(t.Context(), whole(bundle)); !errors.Is(err, ErrRefused) {
 					t.Errorf("a second command with the same file: %v", err)
 				}
 				if len(l.board.files) > 0 {
@@ -104,7 +107,7 @@ func TestRepeatedImportEndsTheFirst(t *testing.T) {
 		handleSnapshots(l.mux, board, l.board)
 		l.next = &loseResponse{RoundTripper: l.next, path: snapshotsPath}
 		ctx, end := context.WithCancel(t.Context())
-		if _, err := l.client.HoldSnapshot(ctx, bytes.NewReader(noise(2*smallUpload))); err != nil {
+		if _, err := l.client.HoldSnapshot(ctx, whole(noise(2*smallUpload))); err != nil {
 			t.Fatal(err)
 		}
 		if synctest.Wait(); board.held.Load() != 1 {
@@ -187,7 +190,8 @@ func TestPreparationEndsWithItsClient(t *testing.T) {
 // absentFleet has never answered.
 type absentFleet struct{ tries int }
 
-func (f *absentFleet) Target() Whereabouts { return Whereabouts{} }
+func (f *absentFleet) LogIn(context.Context) error { return nil }
+func (f *absentFleet) Target() Whereabouts         { return Whereabouts{} }
 
 func (f *absentFleet) RoundTrip(*http.Request) (*http.Response, error) {
 	f.tries++
@@ -197,7 +201,7 @@ func (f *absentFleet) RoundTrip(*http.Request) (*http.Response, error) {
 func TestAbsentFleetIsNoGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fleet := &absentFleet{}
-		if _, err := NewRemoteClient(fleet).OfferSnapshot(t.Context(), ""); !errors.Is(err, ErrNoAgent) || fleet.tries != 1 {
+		if _, err := NewLoginClient(fleet, func(string) {}).OfferSnapshot(t.Context(), ""); !errors.Is(err, ErrNoAgent) || fleet.tries != 1 {
 			t.Errorf("got %v after %d attempts", err, fleet.tries)
 		}
 	})

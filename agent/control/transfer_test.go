@@ -40,7 +40,7 @@ func newPoorLink(t *testing.T, every int, gap time.Duration) *poorLink {
 	l.mux = http.NewServeMux()
 	handleTransfers(l.mux, l.board)
 	l.next = httptest.NewTestServer(t, l.mux).Client().Transport
-	l.client = NewLoginClient(l, nil, func(string) { l.notes++ })
+	l.client = NewLoginClient(l, func(string) { l.notes++ })
 	t.Cleanup(func() {
 		if left, _ := os.ReadDir(dir); len(left) > 0 {
 			t.Errorf("left on the board's disk: %v", left)
@@ -48,6 +48,9 @@ func newPoorLink(t *testing.T, every int, gap time.Duration) *poorLink {
 	})
 	return l
 }
+
+func (l *poorLink) LogIn(context.Context) error { return nil }
+func (l *poorLink) Target() Whereabouts         { return Whereabouts{ID: "a"} }
 
 func (l *poorLink) RoundTrip(req *http.Request) (*http.Response, error) {
 	l.mu.Lock()

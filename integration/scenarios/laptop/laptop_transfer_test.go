@@ -168,6 +168,7 @@ func TestLaptop_TransferThatIsCutOffLeavesNothing(t *testing.T) {
 }
 
 func TestLaptop_SavesASnapshotFromAFullBoard(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 2)
 	b := f.Board(1)
 	b.PowerCut()

@@ -61,7 +61,7 @@ func (a *App) Getenv(name string) (string, bool) {
 
 func (a *App) Client() *control.Client {
 	if a.Laptop.Fleet != nil {
-		return control.NewLoginClient(a.Laptop.Fleet, a.Laptop.Fleet.LogIn, a.Note)
+		return control.NewLoginClient(a.Laptop.Fleet, a.Note)
 	}
 	return control.NewClient(control.SocketPath(a.Global.RunDir))
 }

@@ -3,6 +3,7 @@ package change
 import (
 	"bytes"
 	"context"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -214,7 +215,8 @@ func (g *Group) signAndStart(ctx context.Context, o allOptions, reports control.
 	if _, err := g.Client().CheckSigned(ctx, envelope); err != nil { // a refusal need not wait for the upload
 		return refusedRollout(err)
 	}
-	if err := g.Client().StartSigned(ctx, bytes.NewReader(bundle.Bytes())); err != nil {
+	whole := io.NewSectionReader(bytes.NewReader(bundle.Bytes()), 0, int64(bundle.Len()))
+	if err := g.Client().StartSigned(ctx, whole); err != nil {
 		return refusedRollout(err)
 	}
 	return g.awaitSignedRollout(ctx, o.start, request, envelope.ID(), reports)
