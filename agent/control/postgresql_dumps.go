@@ -26,6 +26,8 @@ type Loading struct {
 	Gone    []string `json:"gone"`    // the offline boards that the owner has declared lost
 	// Upload is the ID of the uploaded file, in the request that starts the load.
 	Upload string `json:"upload"`
+	// Follows is true once the command knows that its load has begun.
+	Follows bool `json:"follows"`
 	// Timeout limits the wait for a primary.
 	Timeout time.Duration `json:"timeout"`
 }
@@ -44,8 +46,8 @@ type LoadState struct {
 	Unfinished bool     `json:"unfinished"`
 	Databases  []string `json:"databases"`
 
-	// Started is true while this board loads that dump, and afterwards until a command has seen the result. The fields
-	// above are then not set, except for Waiting.
+	// Started is true while this board loads that dump, and for a while afterwards unless a command has seen the
+	// result. The fields above are then not set, except for Waiting.
 	Started bool   `json:"started"`
 	Percent int    `json:"percent"`
 	Done    bool   `json:"done"`
@@ -99,7 +101,8 @@ func handleDumps(mux *http.ServeMux, d Dumper) {
 	accept(mux, loadPath, maxRequest, d.Load)
 	mux.HandleFunc("GET "+loadPath+"/{name}", func(w http.ResponseWriter, r *http.Request) {
 		version, _ := strconv.Atoi(r.URL.Query().Get("version")) // the default is unknown
-		state, err := d.Load(r.Context(), Loading{SHA256: r.PathValue("name"), Version: version, Gone: r.URL.Query()["gone"]})
+		state, err := d.Load(r.Context(), Loading{SHA256: r.PathValue("name"), Version: version, Gone: r.URL.Query()["gone"],
+			Follows: r.URL.Query().Get("follows") == "true"})
 		reply(w, state, err)
 	})
 	mux.HandleFunc("DELETE "+loadPath+"/{name}", func(w http.ResponseWriter, r *http.Request) {
@@ -134,7 +137,7 @@ func (c *Client) NoteDumpExport(ctx context.Context, e DumpExport) error {
 
 // LoadState changes nothing. The error wraps ErrRefused if the load would be refused.
 func (c *Client) LoadState(ctx context.Context, l Loading) (LoadState, error) {
-	query := url.Values{"version": {strconv.Itoa(l.Version)}, "gone": l.Gone}
+	query := url.Values{"version": {strconv.Itoa(l.Version)}, "gone": l.Gone, "follows": {strconv.FormatBool(l.Follows)}}
 	return call[LoadState](ctx, c, http.MethodGet, loadPath+"/"+l.SHA256+"?"+query.Encode(), nil)
 }
 

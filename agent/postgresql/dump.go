@@ -31,8 +31,9 @@ var errTooLarge = errors.New("the dump is too large")
 // dump is one that has not begun yet.
 type dump struct {
 	dumps.Header
-	replica bool
-	command func(context.Context) *tool // prints the SQL
+	replica    bool
+	properties string                      // see propertiesQuery
+	command    func(context.Context) *tool // prints the SQL
 }
 
 const dumpQuery = `SELECT json_build_object(
@@ -66,6 +67,9 @@ func prepareDump(ctx context.Context, from target, origin json.RawMessage) (d du
 	}
 	d = dump{Database: server.Identifier, Taken: time.Now().UTC().Truncate(time.Second), Position: server.Position,
 		replica: server.Replica}
+	if d.properties, err = query(asking, conn, propertiesQuery); err != nil {
+		return d, err
+	}
 	d.command = func(ctx context.Context) *tool { return from.tool(ctx, "pg_dumpall", "", "--lock-wait-timeout=10min") }
 	_ = json.Unmarshal(origin, &d.Origin) // there is none until the agent has spoken
 	return d, nil
@@ -107,7 +111,7 @@ func (d dump) write(ctx context.Context, to io.Writer) (hasRows bool, err error)
 	// This also ends the pg_dump that pg_dumpall has started, and that would keep the pipe open.
 	defer context.AfterFunc(ctx, func() { sql.Close() })()
 	compressed := gzip.NewWriter(to)
-	hasRows, err = filterDump(compressed, io.MultiReader(strings.NewReader(d.String()), sql), nil)
+	hasRows, err = filterDump(compressed, io.MultiReader(strings.NewReader(d.String()), sql), nil, d.properties)
 	if err != nil {
 		cancel()
 		_ = cmd.Wait() // it was ended on purpose
@@ -162,8 +166,8 @@ func (w *pieceWriter) Write(data []byte) (int, error) {
 var ownRoles = regexp.MustCompile(`^(CREATE|ALTER) ROLE ((postgres|replicator)(;| WITH )|` + repairRole + `[; ])`)
 
 // filterDump copies pg_dumpall's output without those statements, and reports whether any table has a row. It
-// also leaves out the creation of the existing roles, whose names are quoted as in SQL.
-func filterDump(to io.Writer, from io.Reader, existing []string) (hasRows bool, err error) {
+// also leaves out the creation of the existing roles, whose names are quoted as in SQL, and adds statements after the roles.
+func filterDump(to io.Writer, from io.Reader, existing []string, added string) (hasRows bool, err error) {
 	lines := bufio.NewReaderSize(from, 64<<10)
 	inRoles, inCopy, atStart := true, false, true
 	isLeftOut := func(line []byte) bool {
@@ -175,7 +179,10 @@ func filterDump(to io.Writer, from io.Reader, existing []string) (hasRows bool, 
 		if err != nil && err != io.EOF && err != bufio.ErrBufferFull {
 			return false, err
 		}
-		inRoles = inRoles && !(atStart && bytes.HasPrefix(line, []byte(`\connect `)))
+		if inRoles && atStart && bytes.HasPrefix(line, []byte(`\connect `)) {
+			inRoles = false
+			line = append([]byte(added), line...)
+		}
 		if !inRoles || !atStart || !isLeftOut(line) {
 			if _, err := to.Write(line); err != nil {
 				return false, err

@@ -26,7 +26,7 @@ func TestFilterDump(t *testing.T) {
 		"the end of a long line": {long + roles[:22], "", false},
 	} {
 		var out strings.Builder
-		hasRows := must(filterDump(&out, strings.NewReader(c.dump), []string{`"App"`, "app"}))
+		hasRows := must(filterDump(&out, strings.NewReader(c.dump), []string{`"App"`, "app"}, ""))
 		if hasRows != c.hasRows || out.String() != strings.Replace(c.dump, c.dropped, "", 1) {
 			t.Errorf("%s: has rows: %t, and gives %.200q", name, hasRows, out.String())
 		}

@@ -155,7 +155,7 @@ func (l *loader) feed(ctx context.Context, sql io.Reader) error {
 	if err := psql.Start(); err != nil {
 		return err
 	}
-	_, unread := filterDump(input, sql, strings.Split(roles, "\n"))
+	_, unread := filterDump(input, sql, strings.Split(roles, "\n"), "")
 	input.Close()
 	failed := psql.wait()
 	switch {
@@ -167,15 +167,17 @@ func (l *loader) feed(ctx context.Context, sql io.Reader) error {
 	return unread
 }
 
-// watch ends the load if the lock's session is lost. psql would keep sending to a primary without power for minutes.
+// watch ends the sessions that the load waits for, because a reader that is idle in its transaction would hold it up for
+// ever. It ends the load if the primary does not answer, to which psql would keep sending for minutes.
 func (l *loader) watch(ctx context.Context, end context.CancelCauseFunc) (stop func()) {
 	watching, cancel := context.WithCancel(ctx)
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
-		for wake.Sleep(watching, 5*time.Second) {
+		for wake.Sleep(watching, time.Second) {
 			asking, cancel := context.WithTimeout(ctx, time.Minute)
-			err := l.conn.Ping(asking)
+			_, err := query(asking, l.conn, `SELECT pg_terminate_backend(unnest(pg_blocking_pids(pid))) FROM pg_stat_activity
+				WHERE application_name = '`+loaderName+`' AND wait_event_type = 'Lock'`)
 			cancel()
 			if err != nil {
 				end(fmt.Errorf("the connection to PostgreSQL's primary was lost: %w", err))

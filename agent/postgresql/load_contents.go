@@ -51,7 +51,16 @@ func readContents(ctx context.Context, primary target) (decision.Contents, error
 		}
 		if table != "" {
 			contents.Table = fmt.Sprintf("%q in the database %q", table, database)
-			break
+			return contents, nil
+		}
+	}
+	for _, database := range []string{"postgres", "template1"} {
+		used, err := primary.ask(ctx, database, isUsedQuery)
+		if err != nil {
+			return contents, err
+		}
+		if used == "t" {
+			contents.Databases = append(contents.Databases, database)
 		}
 	}
 	return contents, nil

@@ -84,6 +84,11 @@ func TestPostgreSQLLoad(t *testing.T) {
 	})
 	s.types(s.sql(`-c "CREATE ROLE app LOGIN PASSWORD 'own'" -c 'CREATE DATABASE shop OWNER app' -c 'CREATE TABLE notes AS SELECT 1 n' ` +
 		`-c '\c shop' -c 'CREATE TABLE sales AS SELECT n, md5(n::text) FROM generate_series(1, 2000000) n'`))
+	s.types(s.sql(`-c 'ALTER DATABASE postgres SET search_path = "$user", "Till", public' -c "ALTER ROLE app IN DATABASE postgres SET my.note = 'it''s'" ` +
+		`-c "ALTER ROLE ALL SET timezone = 'Europe/Berlin'" -c 'GRANT CREATE ON DATABASE postgres TO app' -c 'REVOKE TEMP ON DATABASE postgres FROM PUBLIC'`))
+	properties := s.sql(`-c 'SELECT setconfig FROM pg_db_role_setting ORDER BY 1' ` +
+		`-c "SELECT unnest(datacl)::text FROM pg_database WHERE datname = 'postgres' ORDER BY 1"`)
+	before := s.types(properties)
 	mustBeWhole := func() {
 		t.Helper()
 		s.awaitPrinted(s.sql(`-c 'SELECT count(*) FROM notes' -c '\c shop' -c 'SELECT count(*) FROM sales' -c 'SHOW transaction_read_only'`),
@@ -108,7 +113,7 @@ func TestPostgreSQLLoad(t *testing.T) {
 
 	// These dumps stop after the first table, in the database postgres, until a file exists on the primary or for good.
 	s.types(`variant() { zcat shop.sql.gz | sed "/^-- Database \"shop\" dump/i $1" | gzip -1 >$2; }`,
-		`variant "DO 'BEGIN WHILE pg_stat_file(''/var/lib/postgresql/go-on'', true) IS NULL LOOP PERFORM pg_sleep(0.2); END LOOP; END';" slow.sql.gz`,
+		`variant "DO 'BEGIN WHILE pg_stat_file(''/var/lib/postgresql/go-on'', true) IS NULL LOOP PERFORM pg_sleep(0.2); END LOOP; END'; ALTER TABLE public.notes OWNER TO app;" slow.sql.gz`,
 		`variant "CREATE EXTENSION missing;" bad.sql.gz`)
 	halfway := func() (stop func()) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -134,6 +139,9 @@ func TestPostgreSQLLoad(t *testing.T) {
 	s.says(5, "agent postgresql load shop.sql.gz --yes", "another dump is being loaded")
 	s.says(1, "agent postgresql dump half.sql.gz", "has not finished")
 	s.says(1, s.sql("-c 'CREATE TABLE early ()'"), "read-only")
+	// The reader holds a table that the rest of the dump alters.
+	s.types("(" + s.sql("-c BEGIN -c 'TABLE notes' -c 'SELECT pg_sleep(3600)'") + ") >/dev/null 2>&1 &")
+	s.awaitPrinted(s.sql(`-c "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"`), "2")
 	goOn("touch")
 	s.says(0, "agent postgresql load slow.sql.gz --yes", "an earlier run", "has been loaded")
 	goOn("rm")
@@ -149,6 +157,7 @@ func TestPostgreSQLLoad(t *testing.T) {
 	stop()
 	s.says(0, "cat shop.sql.gz | agent postgresql load - --yes", "stopped halfway", "has been loaded")
 	mustBeWhole()
+	s.awaitPrinted(properties, before)
 	s.says(0, "agent postgresql dump - | zgrep -c '^2000000'")
 	primary.wired.Plug()
 	s.switchOn(primary)
@@ -186,4 +195,5 @@ func TestPostgreSQLLoad(t *testing.T) {
 	s.says(0, "agent forget "+name+" --yes")
 	s.says(0, "agent postgresql load shop.sql.gz --yes", "create a new one", "has been loaded", "new password")
 	mustBeWhole()
+	s.awaitPrinted(properties, before)
 }

@@ -80,6 +80,7 @@ type loadJob struct {
 	size  int64
 	read  atomic.Int64
 	state atomic.Pointer[control.LoadState]
+	ended atomic.Pointer[time.Time]
 }
 
 func (j *loadJob) progress() control.LoadState {
@@ -89,20 +90,36 @@ func (j *loadJob) progress() control.LoadState {
 	return state
 }
 
-func (j *loadJob) isOver() bool { return j.state.Load().Done || j.state.Load().Failure != "" }
+func (j *loadJob) isOver() bool { return j.ended.Load() != nil }
 
 // State returns the progress of the load of that dump, or else what its load would do.
 func (l *Loader) State(ctx context.Context, w *Watch, loading control.Loading) (control.LoadState, error) {
 	l.mu.Lock()
 	job := l.job
 	l.mu.Unlock()
+	return job.answer(loading, time.Now(), func() (control.LoadState, error) { return w.prepareLoad(ctx, loading, false) })
+}
+
+// resultLife is for how long the same dump still means a load whose result no command has seen.
+const resultLife = 15 * time.Minute
+
+// answer reports a load that has ended to a new command only if its tables are still there. j may be nil.
+func (j *loadJob) answer(loading control.Loading, now time.Time, prepare func() (control.LoadState, error)) (control.LoadState, error) {
+	if j == nil {
+		return prepare()
+	}
+	same, ended := j.SHA256 == loading.SHA256, j.ended.Load()
 	switch {
-	case job != nil && job.SHA256 == loading.SHA256:
-		return job.progress(), nil
-	case job != nil && !job.isOver():
+	case same && (loading.Follows || ended == nil):
+		return j.progress(), nil
+	case ended == nil:
 		return control.LoadState{}, decision.Contents{Loader: true}.Refusal(0).Err()
 	}
-	return w.prepareLoad(ctx, loading, false)
+	state, err := prepare()
+	if same && j.progress().Done && now.Sub(*ended) < resultLife && problem.Refused(err).Remedy.Cause == problem.DatabaseInUse.Code {
+		return j.progress(), nil
+	}
+	return state, err
 }
 
 // Start begins a load, unless it has already begun. It closes the file. watch returns the agent's present one, which
@@ -127,6 +144,7 @@ func (l *Loader) Start(watch func() *Watch, loading control.Loading, file io.Rea
 		if err := job.run(watch, file); err != nil {
 			result = control.LoadState{Failure: problem.Of(err).Fault}
 		}
+		job.ended.Store(new(time.Now()))
 		job.state.Store(&result)
 	}()
 	return job.progress(), nil

@@ -38,7 +38,7 @@ type Contents struct {
 	// Loading and Loader are as in [Server].
 	Loading bool `json:"loading"`
 	Loader  bool `json:"loader"`
-	// Databases leaves out those that initdb creates.
+	// Databases leaves out those that initdb has created, unless something is known to be in them.
 	Databases []string `json:"databases"`
 	// Table describes one of the tables, or is "" if there are none.
 	Table string `json:"table"`

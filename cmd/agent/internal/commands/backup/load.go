@@ -169,7 +169,7 @@ func (g *Group) loadPlanText(dump soundDump, state control.LoadState) string {
 		lines = append(lines, "An earlier load has stopped halfway. All databases are discarded first, including anything "+
 			"that was written to them since.")
 	case len(state.Databases) > 0:
-		lines = append(lines, "These databases have no tables, and are dropped first: "+
+		lines = append(lines, "These databases have no tables, and are replaced: "+
 			quote.Text(plain.List(state.Databases, len(state.Databases)))+".")
 	}
 	return strings.Join(append(lines, "All sessions are ended, and PostgreSQL is read-only until the load has finished."), "\n")

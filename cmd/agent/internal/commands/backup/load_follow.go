@@ -62,7 +62,7 @@ func (l *load) ask(ctx context.Context, call func(*control.Client, context.Conte
 }
 
 // prepare waits until the board knows what the load would do. The state is Started if an earlier run of the command has
-// begun it, and it has not failed.
+// begun it.
 func (l *load) prepare(ctx context.Context) (state control.LoadState, err error) {
 	began := time.Now()
 	for range poll.Every(ctx, time.Second) {
@@ -71,10 +71,6 @@ func (l *load) prepare(ctx context.Context) (state control.LoadState, err error)
 			return state, err
 		case state.Absent:
 			return state, errNoPostgreSQL
-		case state.Failure != "":
-			if err := l.forget(ctx); err != nil {
-				return state, err
-			}
 		case state.Started:
 			l.Note("an earlier run of this command has already begun to load this dump")
 			return state, nil
@@ -90,10 +86,6 @@ func (l *load) prepare(ctx context.Context) (state control.LoadState, err error)
 	return state, exit.Fail("interrupted", "nothing was loaded")
 }
 
-func (l *load) forget(ctx context.Context) error {
-	return l.Client().AcrossGaps(ctx, func(ctx context.Context) error { return l.Client().ForgetLoad(ctx, l.request) })
-}
-
 // run carries out a load that has been prepared and confirmed.
 func (l *load) run(ctx context.Context, state control.LoadState) (err error) {
 	if l.created = state.Creates; !state.Started {
@@ -101,6 +93,7 @@ func (l *load) run(ctx context.Context, state control.LoadState) (err error) {
 			return err
 		}
 	}
+	l.request.Follows = true
 	for range poll.Every(ctx, loadPoll) {
 		if state, err = l.ask(ctx, (*control.Client).LoadState); err != nil || !state.Started || state.Done || state.Failure != "" {
 			break
@@ -119,7 +112,7 @@ func (l *load) run(ctx context.Context, state control.LoadState) (err error) {
 	case !state.Started:
 		return exit.Fail("the board's agent has restarted during the load", l.again("to finish the load"))
 	}
-	_ = l.forget(ctx) // otherwise the next run only reports this result again
+	_ = l.Client().ForgetLoad(ctx, l.request) // otherwise the next run only reports this result again
 	if !state.Done {
 		return exit.Fail("the load has failed: "+state.Failure, l.again("once the cause is corrected").
 			Then(problem.Hint(`run "agent status" to see whether PostgreSQL has run out of room or lost its primary`)))

@@ -130,7 +130,8 @@ func (g *Group) backupsText(b backups) (text string) {
 	}
 	switch {
 	case b.dump.file != nil:
-		text += "\nAfterwards, " + quote.Text(b.dump.Path) + " is loaded into PostgreSQL, unless the boards still have its tables." +
+		text += "\nAfterwards, " + quote.Text(b.dump.Path) + " is loaded into PostgreSQL, unless the boards still have its tables. " +
+			"That replaces any databases without tables, and whatever an unfinished load has left." +
 			"\nThe dump was taken " + g.ageText(b.dump.Taken) + ", and has " + output.Size(&b.dump.Size) + "."
 		if b.noSetup {
 			text += "\nWarning: the board that answers does not set up PostgreSQL, so that load will fail. To avoid that, " +
