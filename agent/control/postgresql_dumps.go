@@ -123,10 +123,11 @@ func (c *Client) DumpProgress(ctx context.Context, id string, part int) (DumpPro
 }
 
 // EndDump frees the board's end of a dump, even if ctx has ended. The board also does that by itself after a while.
-func (c *Client) EndDump(ctx context.Context, id string) {
+func (c *Client) EndDump(ctx context.Context, id string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTime)
 	defer cancel()
-	_, _ = call[struct{}](ctx, c, http.MethodDelete, dumpsPath+"/"+id, nil)
+	_, err := call[struct{}](ctx, c, http.MethodDelete, dumpsPath+"/"+id, nil)
+	return err
 }
 
 // NoteDumpExport tells the fleet that a dump has been exported.

@@ -21,7 +21,7 @@ type Doorkeeper interface {
 
 // remoteRoute describes how a route of [Handler] is served to other machines.
 type remoteRoute struct {
-	verb    string // the command's name in the event log, or "" if the route changes nothing or continues a transfer
+	verb    string // the command's name in the event log, or "" if the route changes nothing or only continues a command
 	checks  bool   // the request is a dry run if its body sets "check"
 	upload  bool   // the body is a file, and is streamed
 	goesOn  bool   // the operation continues if the connection breaks

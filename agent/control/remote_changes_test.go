@@ -145,6 +145,9 @@ func TestEveryRemoteRequestIsAdmittedAndNoted(t *testing.T) {
 		if strings.Contains(request, transfersPath+"/") { // the request that began the transfer was noted
 			continue
 		}
+		if request == "DELETE "+dumpsPath+"/a" || request == "DELETE "+loadPath+"/a" { // and so was that of a dump or a load
+			continue
+		}
 		d.closed.Store(false)
 		// Only a route that has a dry run may go unnoted for it.
 		if d.ask(request, `{"check":true}`); (len(d.notes()) == 0) != route.checks {

@@ -4,12 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
 
 	"muster/agent/postgresql/decision"
-	"muster/internal/durable"
 )
 
 // repairRole exists only while writes are refused, and is the one role that may still write. It has the superuser's
@@ -19,15 +15,18 @@ const (
 	dropRepairRole = "DROP ROLE IF EXISTS " + repairRole
 )
 
-// closingRules go before all others in pg_hba.conf. They do not match the connections of replicas.
-const closingRules = "hostssl all " + repairRole + " samenet scram-sha-256 # while a disk is full\n" +
-	"host all all all reject # while a disk is full\n"
-
 // guardDisk makes the server refuse or accept writes as planned. Each part follows its own state, because any of them may
 // have been interrupted, or copied from another board.
 func (s *service) guardDisk(ctx context.Context, server serverFacts, want decision.Refusal) error {
 	refuse := want != decision.Accept
-	err := s.server.setClosed(ctx, server.Directory, want == decision.RefuseConnections)
+	rules := ""
+	if want == decision.RefuseConnections {
+		rules = closingRules
+	}
+	if server.Loading {
+		rules += loadingRules(s.config.facts().TLS)
+	}
+	err := s.server.setRules(ctx, server.Directory, rules)
 	switch {
 	case refuse && !server.Refusing:
 		s.log.Warn().Msg("refusing ordinary writes, because a disk is nearly full")
@@ -76,27 +75,6 @@ func (s *server) setRepairRole(ctx context.Context, exists bool) error {
 			repairRole, newVerifier(s.password))
 	}
 	_, err := s.run(ctx, queryTimeout, statements)
-	return err
-}
-
-// setClosed edits pg_hba.conf itself, because Patroni would apply a change only in its next loop.
-func (s *server) setClosed(ctx context.Context, data string, closed bool) error {
-	path := filepath.Join(data, "pg_hba.conf")
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	rules, isClosed := strings.CutPrefix(string(text), closingRules)
-	if isClosed == closed {
-		return nil
-	}
-	if closed {
-		rules = closingRules + rules
-	}
-	if err := durable.Replace(path, 0o600, durable.Bytes([]byte(rules))); err != nil {
-		return err
-	}
-	_, err = s.run(ctx, queryTimeout, "SELECT pg_reload_conf()")
 	return err
 }
 

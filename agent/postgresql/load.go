@@ -17,8 +17,8 @@ import (
 
 // A dump spans several databases, so no transaction can cover its load. Instead, the load begins by marking the whole
 // server, and ends by removing the mark. The mark is in PostgreSQL's catalogue, so it follows the rows through power cuts
-// and failovers. It makes the server read-only, so that whatever a marked server has comes from the load, and the next
-// load may discard it.
+// and failovers. It makes the server read-only, and each board's service then admits only the superuser. So whatever a marked
+// server has comes from the load, and the next load may discard it.
 const (
 	markLoading = "ALTER ROLE ALL SET muster.loading = on; ALTER ROLE ALL SET default_transaction_read_only = on"
 	unmark      = "ALTER ROLE ALL RESET muster.loading; ALTER ROLE ALL RESET default_transaction_read_only"
@@ -63,8 +63,22 @@ func load(ctx context.Context, primary target, file io.Reader) error {
 	if err := l.feed(ctx, sql); err != nil {
 		return err
 	}
-	_, err = l.run(ctx, "SET synchronous_commit = on; "+unmark)
-	return err
+	if _, err := l.run(ctx, "SET synchronous_commit = on; "+unmark); err != nil {
+		return err
+	}
+	_ = l.awaitRules(ctx, false) // the load has finished either way
+	return nil
+}
+
+// awaitRules waits until the primary's service has seen the mark, or that it is gone.
+func (l *loader) awaitRules(ctx context.Context, closed bool) error {
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); wake.Sleep(ctx, 100*time.Millisecond) {
+		// The service's own reload may still be to come.
+		if done, err := l.run(ctx, fmt.Sprintf("SELECT pg_reload_conf() WHERE (%s) = %t", keepsClientsOut, closed)); err != nil || done == "t" {
+			return err
+		}
+	}
+	return errors.New("the service muster-postgresql on the primary has not begun to turn clients away")
 }
 
 // awaitLoad leaves a database with tables alone. It is the old one, whose board has returned in time.
@@ -72,12 +86,8 @@ func awaitLoad(ctx context.Context, primary target) error {
 	if contents, err := readContents(ctx, primary); err != nil || contents.Table != "" {
 		return err
 	}
-	l := &loader{target: primary}
-	defer l.unlock()
-	if err := l.lock(ctx); err != nil {
-		return err
-	}
-	return l.begin(ctx, 0)
+	_, err := primary.ask(ctx, "postgres", "SET synchronous_commit = local; "+markLoading)
+	return err
 }
 
 func (l *loader) run(ctx context.Context, statements string) (string, error) {
@@ -123,17 +133,32 @@ func (l *loader) begin(ctx context.Context, version int) error {
 	if err != nil {
 		return err
 	}
-	// Sessions from before the mark could still write, and so could those of a load that was interrupted.
-	if _, err := l.run(ctx, "BEGIN; "+markLoading+`; COMMIT; SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity
-		WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()
-		AND (client_addr IS NOT NULL OR application_name = '`+loaderName+`')`); err != nil || before.Loading {
+	if _, err := l.run(ctx, markLoading); err != nil {
 		return err
 	}
-	if _, err := check(false); err != nil {
+	err = l.endSessions(ctx)
+	if before.Loading {
+		return err
+	}
+	if err == nil {
+		_, err = check(false)
+	}
+	if err != nil { // nothing has been loaded, and a client may have created a table
 		_, failed := l.run(ctx, unmark)
 		return errors.Join(err, failed)
 	}
 	return nil
+}
+
+// endSessions ends those of all clients, and of a load that was interrupted. It leaves Patroni's and the service's.
+func (l *loader) endSessions(ctx context.Context) error {
+	if err := l.awaitRules(ctx, true); err != nil {
+		return err
+	}
+	_, err := l.run(ctx, `SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity
+		WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()
+		AND (client_addr IS NOT NULL OR application_name <> 'muster' AND application_name NOT LIKE 'Patroni%')`)
+	return err
 }
 
 // feed runs the SQL, and fails unless psql has read all of it.

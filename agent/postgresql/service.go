@@ -114,7 +114,7 @@ func (s *service) pause(ctx context.Context) {
 	switch {
 	case s.last.Calm:
 		pause = calmPause
-	case s.last.Departure == decision.Stopping || s.last.Refusal != decision.Accept:
+	case s.last.Departure == decision.Stopping || s.last.Refusal != decision.Accept || s.last.Report.Load == decision.LoadRuns:
 		pause = diskPause
 	}
 	for end := time.Now().Add(pause); time.Now().Before(end); {

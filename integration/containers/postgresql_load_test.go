@@ -139,11 +139,14 @@ func TestPostgreSQLLoad(t *testing.T) {
 	s.says(5, "agent postgresql load shop.sql.gz --yes", "another dump is being loaded")
 	s.says(1, "agent postgresql dump half.sql.gz", "has not finished")
 	s.says(1, s.sql("-c 'CREATE TABLE early ()'"), "read-only")
+	asApp := strings.Replace(s.sql("-c 'BEGIN READ WRITE' -c 'CREATE TABLE mine ()' -c ROLLBACK"), "service=main", "service=main user=app password=own dbname=shop", 1)
+	s.says(2, asApp, "rejects connection")
 	// The reader holds a table that the rest of the dump alters.
 	s.types("(" + s.sql("-c BEGIN -c 'TABLE notes' -c 'SELECT pg_sleep(3600)'") + ") >/dev/null 2>&1 &")
 	s.awaitPrinted(s.sql(`-c "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"`), "2")
 	goOn("touch")
 	s.says(0, "agent postgresql load slow.sql.gz --yes", "an earlier run", "has been loaded")
+	s.says(0, asApp)
 	goOn("rm")
 	mustBeWhole()
 

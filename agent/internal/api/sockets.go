@@ -55,6 +55,8 @@ type daemon interface {
 	control.Deleter
 	control.Dismisser
 	control.Exporter
+	control.Dumper
+	control.Promoter
 	control.Forgetter
 	control.Historian
 	control.Holder

@@ -38,9 +38,9 @@ PostgreSQL together, use "agent recover --from FOLDER" instead.
 The command is refused (exit code 5) if PostgreSQL has tables, or if a board
 that is offline may still have the rows.
 
-PostgreSQL is read-only until the load has finished. The board continues if the
-command is interrupted. If the load itself stops halfway, run the command again.
-That discards whatever the first attempt has left.`,
+Until the load has finished, PostgreSQL is read-only and admits only the role
+postgres. The board continues if the command is interrupted. If the load itself
+stops halfway, run the command again, which discards what it has left.`,
 		Example: `  agent postgresql load shop.sql.gz --check
   agent postgresql load shop.sql.gz`,
 		Args: cli.WithUsage(cobra.ExactArgs(1)),
@@ -172,7 +172,7 @@ func (g *Group) loadPlanText(dump soundDump, state control.LoadState) string {
 		lines = append(lines, "These databases have no tables, and are replaced: "+
 			quote.Text(plain.List(state.Databases, len(state.Databases)))+".")
 	}
-	return strings.Join(append(lines, "All sessions are ended, and PostgreSQL is read-only until the load has finished."), "\n")
+	return strings.Join(append(lines, "All sessions are ended, and clients cannot use PostgreSQL until the load has finished."), "\n")
 }
 
 // ageText gives both the age and the time, because the board's clock may have been wrong.
