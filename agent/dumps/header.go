@@ -41,6 +41,8 @@ var (
 	beginning = regexp.MustCompile(`^(?:` + databaseComment + `(\d*)\n)?(?:` + detailsComment + `(.*)\n)?` +
 		`--\n-- PostgreSQL database cluster dump\n`)
 	ofOneDatabase = regexp.MustCompile(`^(PGDMP|--\n-- PostgreSQL database dump\n)`)
+	// An editor or a shell on Windows may also have changed the rows, so such a file is not repaired.
+	ofWindows     = regexp.MustCompile(`^(\x{FEFF}--|\x{FFFD}{2}-\x00-|--[^\n]*\r\n)`)
 	serverVersion = regexp.MustCompile(`\n-- Dumped from database version (\d+)`)
 )
 
@@ -63,6 +65,8 @@ func Open(file io.Reader) (h Header, sql io.Reader, err error) {
 	switch {
 	case ofOneDatabase.Match(head):
 		return h, nil, fmt.Errorf("%w: it comes from pg_dump, and so has only one database and no roles", ErrNoDump)
+	case ofWindows.Match(head):
+		return h, nil, fmt.Errorf("%w: it was saved with a byte order mark or with Windows line endings", ErrNoDump)
 	case found == nil && (err == nil || err == io.EOF):
 		return h, nil, ErrNoDump
 	case err != nil && err != io.EOF:

@@ -20,7 +20,7 @@ var (
 )
 
 // ending is what pg_dumpall prints last, and only after it has succeeded.
-const ending = "\n--\n-- PostgreSQL database cluster dump complete\n--\n\n"
+const ending = "\n--\n-- PostgreSQL database cluster dump complete\n--"
 
 // Verify reads a whole dump, and returns its header and the SHA-256 of the file.
 func Verify(file io.Reader) (h Header, checksum string, err error) {
@@ -34,18 +34,20 @@ func Verify(file io.Reader) (h Header, checksum string, err error) {
 		return h, "", damaged(err)
 	}
 	// gzip's checksum is not enough, because a pipeline compresses whatever a pg_dumpall that fails has printed.
-	if string(last) != ending {
+	if !bytes.HasSuffix(bytes.TrimSpace(last), []byte(ending)) {
 		return h, "", fmt.Errorf("%w: it ends before pg_dumpall's last line", ErrDamaged)
 	}
 	return h, hex.EncodeToString(sum.Sum(nil)), nil
 }
 
-// tail keeps as many of the last bytes as the ending has.
+// tail keeps the last bytes, with room for the ending and some empty lines.
 type tail []byte
 
+const tailSize = 256
+
 func (t *tail) Write(data []byte) (int, error) {
-	all := append(*t, data[max(len(data)-len(ending), 0):]...)
-	*t = bytes.Clone(all[max(len(all)-len(ending), 0):])
+	all := append(*t, data[max(len(data)-tailSize, 0):]...)
+	*t = bytes.Clone(all[max(len(all)-tailSize, 0):])
 	return len(data), nil
 }
 

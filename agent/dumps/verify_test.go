@@ -31,6 +31,7 @@ func TestVerify(t *testing.T) {
 		"of 0.5.0 and 0.6.0":          {file: dumptest.Packed("-- Database system identifier: 8\n" + sql), database: "8"},
 		"of 0.2.0 to 0.4.0, or stock": {file: dumptest.Packed(sql)},
 		"unpacked by a browser":       {file: []byte(header.String() + sql), database: "7"},
+		"saved by an editor":          {file: []byte(sql + "\n")},
 		"cut off":                     {file: whole[:len(whole)-100], want: ErrDamaged},
 		"cut off in its header":       {file: whole[:30], want: ErrDamaged},
 		"without gzip's checksum":     {file: whole[:len(whole)-8], want: ErrDamaged},
@@ -47,6 +48,11 @@ func TestVerify(t *testing.T) {
 	}
 	if h, _, _ := Verify(bytes.NewReader(whole)); !h.Taken.Equal(header.Taken) || h.Origin.Fleet != header.Origin.Fleet {
 		t.Errorf("the header is read as %+v", h)
+	}
+	for _, saved := range []string{"\uFEFF" + sql, "\xff\xfe-\x00-\x00", strings.ReplaceAll(sql, "\n", "\r\n")} {
+		if _, _, err := Verify(strings.NewReader(saved)); !errors.Is(err, ErrNoDump) || !strings.Contains(err.Error(), "Windows") {
+			t.Errorf("%.20q gives %v", saved, err)
+		}
 	}
 	for _, readable := range []int{0, 1, 20, len(whole) / 2} {
 		_, _, err := Verify(io.MultiReader(bytes.NewReader(whole[:readable]), iotest.ErrReader(fs.ErrPermission)))

@@ -108,7 +108,7 @@ func (d dump) write(ctx context.Context, to io.Writer) (hasRows bool, err error)
 	if err := cmd.Start(); err != nil {
 		return false, err
 	}
-	// This also ends the pg_dump that pg_dumpall has started, and that would keep the pipe open.
+	// A pg_dump that cannot reach its server would keep the pipe open.
 	defer context.AfterFunc(ctx, func() { sql.Close() })()
 	compressed := gzip.NewWriter(to)
 	hasRows, err = filterDump(compressed, io.MultiReader(strings.NewReader(d.String()), sql), nil, d.properties)

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"os/exec"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -77,6 +78,9 @@ func (t target) tool(ctx context.Context, name, settings string, args ...string)
 func newTool(ctx context.Context, name string, args ...string) *tool {
 	t := &tool{Cmd: exec.CommandContext(ctx, name, args...)}
 	t.Stderr = &t.complaints
+	// pg_dump then cancels its statement, which may be waiting for a lock. pg_dumpall does not pass the signal on to it.
+	t.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	t.Cancel = func() error { return syscall.Kill(-t.Process.Pid, syscall.SIGINT) }
 	t.WaitDelay = time.Second
 	return t
 }

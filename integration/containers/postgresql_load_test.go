@@ -178,7 +178,7 @@ func TestPostgreSQLLoad(t *testing.T) {
 	t.Log("dumps of stock pg_dumpall and of earlier releases")
 	s.dropEverything()
 	s.says(0, "agent postgresql load <(zcat shop.sql.gz | sed 1,2d) --yes")
-	s.says(0, "PGSERVICEFILE=<("+fetchService+"); cat $PGSERVICEFILE >service; PGSERVICEFILE=service pg_dumpall -d service=main >stock.sql")
+	s.says(0, fetchService+" >service; PGSERVICEFILE=service pg_dumpall -d service=main >stock.sql")
 	s.dropEverything()
 	s.says(0, "agent postgresql load stock.sql --yes")
 	mustBeWhole()

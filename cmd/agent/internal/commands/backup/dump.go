@@ -69,7 +69,7 @@ is first stored and checked in $TMPDIR or /var/tmp.`,
 			switch {
 			case err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded):
 				return exit.New(exit.Timeout, fmt.Errorf("the dump timed out after %v", o.timeout),
-					"for a large database or a slow connection, try a longer --timeout")
+					"for a large database or a slow connection, try a longer --timeout. A dump also waits for a client that has locked a table")
 			case err != nil && ctx.Err() != nil:
 				return exit.Fail("interrupted", "no dump was saved")
 			}

@@ -38,6 +38,11 @@ func (g *Group) findBackups(ctx context.Context, how control.Recovery) (b backup
 	if !cli.IsFile(how.From) {
 		return b, nil
 	}
+	if isDump(how.From) {
+		return b, exit.Usage(problem.Hint("name the folder that has both a snapshot and this dump\n"+
+			"[if or] if etcd works, load only the rows with `agent postgresql load {FILE}`", quote.Shell(how.From)),
+			"%s is a dump of PostgreSQL, and not a snapshot of etcd", quote.Text(how.From))
+	}
 	if isFolder(how.From) {
 		var fleet control.Origin
 		if b.snapshot, fleet, err = g.newestSnapshot(ctx, how.From, how.OtherFleet); err != nil {
@@ -54,6 +59,16 @@ func (g *Group) findBackups(ctx context.Context, how control.Recovery) (b backup
 	cause := problem.Refused(err).Remedy.Cause
 	b.needsRows = err == nil && !state.Absent || cause == problem.RecoverFirst.Code || cause == problem.RowsOffline.Code
 	return b, nil
+}
+
+func isDump(path string) bool {
+	file, err := regular.Open(path)
+	if err != nil {
+		return false // the recovery reports that, or reads a pipe
+	}
+	defer file.Close()
+	_, _, err = dumps.Open(file)
+	return err == nil
 }
 
 // newestDump returns the zero value if the folder has no sound dump of the fleet from which the snapshot comes.
