@@ -2,6 +2,7 @@ package dumps
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -67,6 +68,8 @@ func Open(file io.Reader) (h Header, sql io.Reader, err error) {
 		return h, nil, fmt.Errorf("%w: it comes from pg_dump, and so has only one database and no roles", ErrNoDump)
 	case ofWindows.Match(head):
 		return h, nil, fmt.Errorf("%w: it was saved with a byte order mark or with Windows line endings", ErrNoDump)
+	case found != nil && bytes.Contains(head, []byte("\n--\n-- Drop roles\n--\n")):
+		return h, nil, fmt.Errorf("%w that Muster can load: it was made with --clean, and would drop the role postgres", ErrNoDump)
 	case found == nil && (err == nil || err == io.EOF):
 		return h, nil, ErrNoDump
 	case err != nil && err != io.EOF:

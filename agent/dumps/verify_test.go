@@ -38,6 +38,7 @@ func TestVerify(t *testing.T) {
 		"with one wrong bit":          {file: flipped, want: ErrDamaged},
 		"pg_dumpall has failed":       {file: dumptest.Packed(sql[:len(sql)-100]), want: ErrDamaged},
 		"of one database":             {file: dumptest.Packed("--\n-- PostgreSQL database dump\n--\n"), want: ErrNoDump},
+		"made with --clean":           {file: dumptest.Packed(dumptest.SQL("\n--\n-- Drop roles\n--\n")), want: ErrNoDump},
 		"a snapshot":                  {file: dumptest.Packed("\x00\x00\xed\xda\x0c\xed"), want: ErrNoDump},
 		"empty":                       {want: ErrNoDump},
 	} {

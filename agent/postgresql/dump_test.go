@@ -42,7 +42,7 @@ func dumpOf(t *testing.T, f dumpFolder, database, script string, limit int64) er
 }
 
 func TestADumpThatIsCutShortFails(t *testing.T) {
-	if err := dumpOf(t, dumpFolder(t.TempDir()), "1", "echo row; echo lost >&2; exit 1", 1<<20); err == nil ||
+	if err := dumpOf(t, dumpFolder(t.TempDir()), "1", "echo row; yes NOTICE: granted | head -n 99 >&2; echo ERROR: lost >&2; exit 1", 1<<20); err == nil ||
 		!strings.Contains(err.Error(), "lost") {
 		t.Errorf("a failure gives %v", err)
 	}

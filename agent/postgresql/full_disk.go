@@ -59,10 +59,10 @@ func (s *server) acceptWrites(ctx context.Context) error {
 }
 
 // endWriters ends the transactions that were already writing, such as a bulk load, and those that override the default.
-// With all, it ends the other network sessions too.
+// With all, it ends the other network sessions too. It spares the session in which a load drops what an earlier one has left.
 func (s *server) endWriters(ctx context.Context, all bool) error {
 	_, err := s.run(ctx, queryTimeout, fmt.Sprintf(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity
-		WHERE backend_type = 'client backend' AND usename <> '%s' AND pid <> pg_backend_pid()
+		WHERE backend_type = 'client backend' AND usename <> '%s' AND pid <> pg_backend_pid() AND pid NOT IN `+lockHolder+`
 		AND (backend_xid IS NOT NULL OR %t AND client_addr IS NOT NULL)`, repairRole, all))
 	return err
 }

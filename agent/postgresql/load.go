@@ -26,7 +26,8 @@ const (
 
 	loaderName = "muster-load"
 	loadLock   = "1836413812" // an advisory one
-	loaderRuns = `EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' AND objid = ` + loadLock + ` AND granted)`
+	lockHolder = `(SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND objid = ` + loadLock + ` AND granted)`
+	loaderRuns = "EXISTS " + lockHolder
 
 	// loaderSettings let the server notice a board that has lost its power, whose session would keep the lock. No commit
 	// but the last has to be durable.
@@ -60,7 +61,14 @@ func load(ctx context.Context, primary target, file io.Reader) error {
 	if err := l.clear(ctx); err != nil {
 		return fmt.Errorf("cannot empty the databases: %w", err)
 	}
+	if err := l.awaitRoom(ctx); err != nil {
+		return err
+	}
 	if err := l.feed(ctx, sql); err != nil {
+		// The service ends psql's session to save the disk, and the room is soon back.
+		if refusing, _ := l.run(ctx, refusingQuery); refusing == "on" {
+			return errNoRoom
+		}
 		return err
 	}
 	if _, err := l.run(ctx, "SET synchronous_commit = on; "+unmark); err != nil {
@@ -68,6 +76,21 @@ func load(ctx context.Context, primary target, file io.Reader) error {
 	}
 	_ = l.awaitRules(ctx, false) // the load has finished either way
 	return nil
+}
+
+const refusingQuery = "SELECT current_setting('muster.refusing', true)"
+
+var errNoRoom = errors.New("the disk of the primary or of a replica is nearly full, so the boards have no room for this " +
+	"dump. Free up space, or use larger SD cards")
+
+// awaitRoom gives the boards the time to notice the room that an earlier load has given back.
+func (l *loader) awaitRoom(ctx context.Context) error {
+	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); wake.Sleep(ctx, time.Second) {
+		if refusing, err := l.run(ctx, refusingQuery); err != nil || refusing != "on" {
+			return err
+		}
+	}
+	return errNoRoom
 }
 
 // awaitRules waits until the primary's service has seen the mark, or that it is gone.
@@ -201,11 +224,13 @@ func (l *loader) watch(ctx context.Context, end context.CancelCauseFunc) (stop f
 		defer close(stopped)
 		for wake.Sleep(watching, time.Second) {
 			asking, cancel := context.WithTimeout(ctx, time.Minute)
-			_, err := query(asking, l.conn, `SELECT pg_terminate_backend(unnest(pg_blocking_pids(pid))) FROM pg_stat_activity
-				WHERE application_name = '`+loaderName+`' AND wait_event_type = 'Lock'`)
+			refusing, err := query(asking, l.conn, `SELECT pg_terminate_backend(unnest(pg_blocking_pids(pid))) FROM pg_stat_activity
+				WHERE application_name = '`+loaderName+`' AND wait_event_type = 'Lock'; `+refusingQuery)
 			cancel()
 			if err != nil {
 				end(fmt.Errorf("the connection to PostgreSQL's primary was lost: %w", err))
+			} else if refusing == "on" {
+				end(errNoRoom)
 			}
 		}
 	}()

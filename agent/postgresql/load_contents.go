@@ -83,6 +83,11 @@ func (l *loader) clear(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	for _, database := range append([]string{"postgres"}, contents.Databases...) {
+		if err := l.dropSubscriptions(ctx, database); err != nil {
+			return err
+		}
+	}
 	for _, database := range contents.Databases {
 		if err := dropDatabase(ctx, l.conn, database); err != nil {
 			return err
@@ -108,6 +113,18 @@ func (l *loader) clear(ctx context.Context) error {
 		return err
 	}
 	return l.lock(ctx)
+}
+
+// dropSubscriptions leaves their slots on the publishers, which the dump's subscriptions name again.
+func (l *loader) dropSubscriptions(ctx context.Context, database string) error {
+	statements, err := l.run(ctx, `SELECT string_agg(format('ALTER SUBSCRIPTION %1$I DISABLE;
+		ALTER SUBSCRIPTION %1$I SET (slot_name = NONE); DROP SUBSCRIPTION %1$I;', subname), '')
+		FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE datname = E`+quoteSetting(database))
+	if err != nil || statements == "" {
+		return err
+	}
+	_, err = l.ask(ctx, database, "BEGIN READ WRITE; SET synchronous_commit = off; "+statements+" COMMIT")
+	return err
 }
 
 // dropDatabase also works for one whose removal was interrupted, which cannot be altered any more.

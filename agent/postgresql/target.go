@@ -1,10 +1,12 @@
 package postgresql
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/url"
 	"os/exec"
+	"regexp"
 	"strings"
 	"syscall"
 	"time"
@@ -56,6 +58,7 @@ func (t target) connect(ctx context.Context, database, settings string) (*pgconn
 	return connect(ctx, t.settings+" dbname="+quoteSetting(database)+" "+settings, t.password())
 }
 
+// quoteSetting quotes for libpq, and also for SQL's strings with the prefix E.
 func quoteSetting(value string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(value) + "'"
 }
@@ -85,11 +88,15 @@ func newTool(ctx context.Context, name string, args ...string) *tool {
 	return t
 }
 
+// firstError skips the notices before it.
+var firstError = regexp.MustCompile(`(?m)^.*\b(?:ERROR|FATAL|error):(?s:.*)`)
+
 // wait returns the program's own words for a failure.
 func (t *tool) wait() error {
 	err := t.Wait()
 	if err == nil || t.complaints.Len() == 0 {
 		return err
 	}
-	return errors.New(quote.Cut(strings.Join(strings.Fields(t.complaints.String()), " "), 300))
+	words := cmp.Or(firstError.FindString(t.complaints.String()), t.complaints.String())
+	return errors.New(quote.Cut(strings.Join(strings.Fields(words), " "), 300))
 }

@@ -114,7 +114,7 @@ func TestPostgreSQLLoad(t *testing.T) {
 	// These dumps stop after the first table, in the database postgres, until a file exists on the primary or for good.
 	s.types(`variant() { zcat shop.sql.gz | sed "/^-- Database \"shop\" dump/i $1" | gzip -1 >$2; }`,
 		`variant "DO 'BEGIN WHILE pg_stat_file(''/var/lib/postgresql/go-on'', true) IS NULL LOOP PERFORM pg_sleep(0.2); END LOOP; END'; ALTER TABLE public.notes OWNER TO app;" slow.sql.gz`,
-		`variant "CREATE EXTENSION missing;" bad.sql.gz`)
+		`variant "CREATE SUBSCRIPTION prices CONNECTION 'host=/none' PUBLICATION prices WITH (connect = false); CREATE EXTENSION missing;" bad.sql.gz`)
 	halfway := func() (stop func()) {
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan struct{})
@@ -168,12 +168,22 @@ func TestPostgreSQLLoad(t *testing.T) {
 
 	t.Log("a statement fails, and the owner keeps what there is")
 	s.dropEverything()
-	s.says(1, "agent postgresql load bad.sql.gz --yes", `extension "missing"`)
+	for range 2 {
+		s.says(1, "agent postgresql load bad.sql.gz --yes", `extension "missing"`)
+	}
 	s.awaitStatus("stopped halfway")
 	hint := regexp.MustCompile(`psql '[^']*' -c '[^']*'`).FindString(s.types("agent status -o json || true"))
 	s.types("PGSERVICEFILE=<(" + fetchService + ") " + hint)
 	s.awaitStatus("^All is well")
 	s.says(5, "agent postgresql load shop.sql.gz --yes", `such as "notes"`)
+
+	t.Log("a card has no room for the rows")
+	s.dropEverything()
+	emptyCard = fillCard(t, s.primary(), 380)
+	s.says(1, "agent postgresql load shop.sql.gz --yes --board "+s.primary().Address(), "no room for this dump")
+	emptyCard()
+	s.says(0, "agent postgresql load shop.sql.gz --yes")
+	mustBeWhole()
 
 	t.Log("dumps of stock pg_dumpall and of earlier releases")
 	s.dropEverything()

@@ -28,7 +28,7 @@ var (
 		"run `agent snapshot export --stop`")
 
 	Medium = warning(Kind{ID: "backup/medium", Grade: Weak,
-		Brief: "snapshots are not being copied to external storage",
+		Brief: "backups are not being copied to external storage",
 		Meaning: "no board has storage mounted at `backup.to`, or the storage on this board is missing, " +
 			"unresponsive, not accessible, not writable or not external",
 		Remedy: "mount a USB drive or network share at that path and make it writable for the agent's user " +

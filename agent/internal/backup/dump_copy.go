@@ -11,7 +11,7 @@ import (
 	"muster/internal/problem"
 )
 
-// lastDumpRetry is the longest pause between attempts that fail. It is long, because each may dump the whole database.
+// lastDumpRetry is the longest pause between attempts that fail, if each of them dumps the whole database.
 const lastDumpRetry = 4 * time.Hour
 
 // runDumpCopies keeps a copy of this board's daily dump on the backup medium until ctx ends. It has a courier of its own,
@@ -42,7 +42,9 @@ func (s *Service) runDumpCopies(ctx context.Context) {
 		last = now
 		if err := s.copyDump(ctx, &courier, cfg); err != nil {
 			s.medium.dumpFailure.Store(&err)
-			retry = min(max(2*retry, time.Minute), lastDumpRetry)
+			if retry = min(max(2*retry, time.Minute), lastDumpRetry); !now.daily.TooLarge {
+				retry = min(retry, recheckInterval)
+			}
 			next = time.Now().Add(retry)
 			continue
 		}

@@ -22,7 +22,7 @@ const (
 	agentRestartTime = time.Minute
 )
 
-var errNoPostgreSQL = exit.New(exit.Failed, errors.New("Muster has not set up PostgreSQL on the board that answers"),
+var errNoPostgreSQL = exit.New(exit.Failed, errors.New("the board that answers has not set up PostgreSQL"),
 	problem.NoPostgreSQL.Remedy())
 
 // load follows the load of one dump.
@@ -114,8 +114,7 @@ func (l *load) run(ctx context.Context, state control.LoadState) (err error) {
 	}
 	_ = l.Client().ForgetLoad(ctx, l.request) // otherwise the next run only reports this result again
 	if !state.Done {
-		return exit.Fail("the load has failed: "+state.Failure, l.again("once the cause is corrected").
-			Then(problem.Hint(`run "agent status" to see whether PostgreSQL has run out of room or lost its primary`)))
+		return exit.Fail("the load has failed: "+state.Failure, l.again("once the cause is corrected"))
 	}
 	l.say("The dump has been loaded, and PostgreSQL takes writes")
 	if l.created {
