@@ -52,7 +52,7 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 		awaitPrinted(t, b, o.commands("Backups")[0], "Z: "+want)
 	}
 	dumps := func() string {
-		return must(t, b, "sh", "-c", "cd "+dumpDir+"; sha256sum *.gz; ls --hide=failed --hide=no-rows")
+		return must(t, b, "sh", "-c", "cd "+dumpDir+"; sha256sum *.gz; ls --hide=failed --hide=no-rows --hide=too-large")
 	}
 	unchanged := func(by, before string) {
 		t.Helper()

@@ -205,7 +205,9 @@ func TestPostgreSQLLoad(t *testing.T) {
 	}
 	s.awaitStatus("Offline: " + name)
 	s.says(5, "agent postgresql load shop.sql.gz --yes", "newer rows may be on "+name, "agent forget "+name)
-	s.says(0, "agent forget "+name+" --yes")
+	refusal := s.says(5, "agent forget "+name+" --yes", "still a cluster member")
+	s.says(0, regexp.MustCompile(`agent etcdctl member remove \w+`).FindString(refusal))
+	s.awaitPrinted("agent forget "+name+" --yes >/dev/null && echo forgotten", "forgotten")
 	s.says(0, "agent postgresql load shop.sql.gz --yes", "create a new one", "has been loaded", "new password")
 	mustBeWhole()
 	s.awaitPrinted(properties, before)

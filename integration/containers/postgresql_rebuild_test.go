@@ -166,7 +166,7 @@ func TestRebuildASite(t *testing.T) {
 	s.types("head -c 100000 backup/shop.sql.gz >backup/cut.sql.gz; mkdir keys; cp backup/shop.db keys")
 	mustContain(t, s.types("agent recover --from keys --check"), "There is no dump", "agent postgresql load FILE")
 	said := s.dropTwice("agent recover --from backup --yes", 1_500_000)
-	mustContain(t, strings.Join(strings.Fields(said), " "), "The snapshot was taken", "The dump was taken", "has been loaded")
+	mustContain(t, strings.Join(strings.Fields(said), " "), "The snapshot's file was written", "The dump was taken", "has been loaded")
 	mustBeBack()
 
 	s.loseAllBoards()

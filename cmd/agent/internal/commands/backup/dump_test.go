@@ -202,9 +202,39 @@ func TestWhichDumpARecoveryLoads(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		got, err := groupOf(newTestApp(t)).newestDump(t.Context(), ".", ours, c.snapshot)
+		g := groupOf(newTestApp(t))
+		candidates, err := g.findDumps(t.Context(), ".", ours, c.snapshot)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := g.firstSound(t.Context(), candidates)
 		if got.file.Close(); err != nil || got.Path != c.want {
 			t.Errorf("%s: %q, %v", name, got.Path, err)
+		}
+	}
+}
+
+func TestARecoveryComparesOldDumpsWithTheSnapshot(t *testing.T) {
+	of := func(database string) []byte {
+		return dumptest.Packed("-- Database system identifier: " + database + "\n" + dumptest.SQL("rows"))
+	}
+	for named, want := range map[string][]byte{"1": of("1"), "2": of("2"), "3": nil} {
+		blank := control.LoadState{Creates: true, Database: named}
+		d := &database{states: []control.LoadState{blank, blank, {Started: true, Done: true}}}
+		a := withDatabase(t, d)
+		a.Global.RunDir = a.RunDir
+		g := groupOf(a)
+		b := backups{folder: "."}
+		err := errors.Join(os.WriteFile("1", of("1"), 0o600), os.WriteFile("2", of("2"), 0o600))
+		if b.candidates, _ = g.findDumps(t.Context(), ".", control.Origin{}, control.Origin{}); err != nil {
+			t.Fatal(err)
+		}
+		if b.dump, _ = g.firstSound(t.Context(), b.candidates); b.dump.Database == named {
+			d.states = d.states[1:]
+		}
+		err = g.restoreRows(t.Context(), b, nil)
+		if b.close(); !bytes.Equal(d.loaded, want) || (err == nil) != (want != nil) {
+			t.Errorf("for database %s, it loads %q: %v", named, d.loaded, err)
 		}
 	}
 }

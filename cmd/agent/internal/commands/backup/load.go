@@ -162,6 +162,9 @@ func (g *Group) loadPlanText(dump soundDump, state control.LoadState) string {
 	if !dump.Taken.IsZero() && dump.Origin != nil {
 		lines = append(lines, fmt.Sprintf("The dump was taken %s, in the fleet %q.", g.ageText(dump.Taken), dump.Origin.Fleet))
 	}
+	if dump.Database != "" && state.Database != "" && dump.Database != state.Database {
+		lines = append(lines, "Warning: it is not a dump of the database that this fleet had last.")
+	}
 	switch {
 	case state.Creates:
 		lines = append(lines, "No board has a database, so the boards create a new one first.")

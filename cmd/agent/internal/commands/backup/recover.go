@@ -163,7 +163,7 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 	defer found.close()
 	how.From = found.source
 	if err := g.recoverEtcd(ctx, o, how, g.backupsText(found)); err != nil {
-		return err
+		return found.orOnlyRows(err)
 	}
 	// Until the rows are back too, a repeated command only follows this recovery, and then continues with the load.
 	if err := g.restoreRows(ctx, found, how.Gone); err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"time"
 
 	"muster/agent/control"
 	"muster/agent/dumps"
@@ -21,13 +22,17 @@ import (
 
 // backups are what a recovery takes from the source that the owner has named.
 type backups struct {
-	source   string           // the snapshot in that folder, or else the source itself
-	folder   string           // "" if the source is no folder
-	snapshot control.Snapshot // the one in the folder
-	dump     soundDump        // without a file if there is none
+	source string // the snapshot in that folder, or else the source itself
+	folder string // "" if the source is no folder
+
+	snapshot   foundSnapshot
+	candidates []dumps.File // the dumps that may be the fleet's, newest first
+	dump       soundDump    // the first sound one; without a file if there is none
+
 	// needsRows is true if the boards have PostgreSQL, or are about to set it up, and it is not known to have tables.
-	needsRows bool
-	noSetup   bool // the board that answers is known to have no PostgreSQL
+	needsRows  bool
+	hasCluster bool // and etcd is already there for it
+	noSetup    bool // the board that answers is known to have no PostgreSQL
 }
 
 func (b backups) close() { b.dump.file.Close() }
@@ -44,12 +49,14 @@ func (g *Group) findBackups(ctx context.Context, how control.Recovery) (b backup
 			"%s is a dump of PostgreSQL, and not a snapshot of etcd", quote.Text(how.From))
 	}
 	if isFolder(how.From) {
-		var fleet control.Origin
-		if b.snapshot, fleet, err = g.newestSnapshot(ctx, how.From, how.OtherFleet); err != nil {
+		if b.snapshot, err = g.newestSnapshot(ctx, how.From, how.OtherFleet); err != nil {
 			return b, err
 		}
 		b.source, b.folder = b.snapshot.Name, how.From
-		if b.dump, err = g.newestDump(ctx, b.folder, fleet, recordedOrigin(b.snapshot)); err != nil {
+		if b.candidates, err = g.findDumps(ctx, b.folder, b.snapshot.fleet, recordedOrigin(b.snapshot.Snapshot)); err != nil {
+			return b, err
+		}
+		if b.dump, err = g.firstSound(ctx, b.candidates); err != nil {
 			return b, err
 		}
 	}
@@ -57,7 +64,8 @@ func (g *Group) findBackups(ctx context.Context, how control.Recovery) (b backup
 	state, err := g.Client().LoadState(ctx, control.Loading{SHA256: "none"})
 	b.noSetup = state.Absent
 	cause := problem.Refused(err).Remedy.Cause
-	b.needsRows = err == nil && !state.Absent || cause == problem.RecoverFirst.Code || cause == problem.RowsOffline.Code
+	b.hasCluster = err == nil && !state.Absent
+	b.needsRows = b.hasCluster || cause == problem.RecoverFirst.Code || cause == problem.RowsOffline.Code
 	return b, nil
 }
 
@@ -71,14 +79,17 @@ func isDump(path string) bool {
 	return err == nil
 }
 
-// newestDump returns the zero value if the folder has no sound dump of the fleet from which the snapshot comes.
-func (g *Group) newestDump(ctx context.Context, folder string, fleet, snapshot control.Origin) (soundDump, error) {
-	skip := func(path string) { g.Note("skipping " + quote.Text(path) + ", because it is damaged or incomplete") }
+func (g *Group) skipDump(path string) {
+	g.Note("skipping " + quote.Text(path) + ", because it is damaged or incomplete")
+}
+
+// findDumps reads only the beginning of each file.
+func (g *Group) findDumps(ctx context.Context, folder string, fleet, snapshot control.Origin) ([]dumps.File, error) {
 	var files []dumps.File
 	err := snapshots.WalkFolder(ctx, folder, func(path string, info fs.FileInfo) error {
 		switch file, err := dumps.Describe(path, info); {
 		case errors.Is(err, dumps.ErrDamaged):
-			skip(path)
+			g.skipDump(path)
 		case err == nil:
 			files = append(files, file)
 		case !errors.Is(err, dumps.ErrNoDump):
@@ -87,12 +98,17 @@ func (g *Group) newestDump(ctx context.Context, folder string, fleet, snapshot c
 		return nil
 	})
 	if err != nil {
-		return soundDump{}, unreadableDump(err)
+		return nil, unreadableDump(err)
 	}
 	candidates := dumpsOf(files, fleet, snapshot)
 	if foreign := len(files) - len(candidates); foreign > 0 {
 		g.Note("skipping " + plain.Count(foreign, "dump") + " from another or an unknown fleet")
 	}
+	return candidates, nil
+}
+
+// firstSound returns the zero value if all candidates are damaged.
+func (g *Group) firstSound(ctx context.Context, candidates []dumps.File) (soundDump, error) {
 	for _, candidate := range candidates {
 		file, err := regular.Open(candidate.Path)
 		if err != nil {
@@ -100,7 +116,7 @@ func (g *Group) newestDump(ctx context.Context, folder string, fleet, snapshot c
 		}
 		dump, err := verifyDump(ctx, file, candidate.Path)
 		if errors.Is(err, dumps.ErrDamaged) {
-			skip(candidate.Path)
+			g.skipDump(candidate.Path)
 			continue
 		}
 		if err != nil {
@@ -141,13 +157,17 @@ func dumpsOf(files []dumps.File, fleet, snapshot control.Origin) []dumps.File {
 // backupsText continues the description of a recovery.
 func (g *Group) backupsText(b backups) (text string) {
 	if b.folder != "" {
-		text = "\nThe snapshot was taken " + g.ageText(b.snapshot.Taken) + "."
+		text = "\n" + g.takenText("snapshot", b.snapshot.Taken, b.snapshot.dated)
 	}
 	switch {
 	case b.dump.file != nil:
-		text += "\nAfterwards, " + quote.Text(b.dump.Path) + " is loaded into PostgreSQL, unless the boards still have its tables. " +
-			"That replaces any databases without tables, and whatever an unfinished load has left." +
-			"\nThe dump was taken " + g.ageText(b.dump.Taken) + ", and has " + output.Size(&b.dump.Size) + "."
+		text += fmt.Sprintf("\nAfterwards, %s (%s) is loaded into PostgreSQL, unless the boards still have its tables. That "+
+			"replaces any databases without tables, and whatever an unfinished load has left.\n%s", quote.Text(b.dump.Path),
+			output.Size(&b.dump.Size), g.takenText("dump", b.dump.Taken, b.dump.Origin != nil))
+		if b.dump.Origin == nil {
+			text += " It does not name its fleet. If the snapshot names another database, the newest dump of that one is " +
+				"loaded instead."
+		}
 		if b.noSetup {
 			text += "\nWarning: the board that answers does not set up PostgreSQL, so that load will fail. To avoid that, " +
 				"first prepare the boards again with --application postgresql."
@@ -156,6 +176,24 @@ func (g *Group) backupsText(b backups) (text string) {
 		text += "\n" + g.noDumpText(b)
 	}
 	return text
+}
+
+// takenText does not pass a file's time off as that of the backup, because a copy gets a new one.
+func (g *Group) takenText(what string, taken time.Time, dated bool) string {
+	if dated {
+		return "The " + what + " was taken " + g.ageText(taken) + "."
+	}
+	return "The " + what + "'s file was written " + g.ageText(taken) + ". If that is a copy, its data may be older."
+}
+
+// orOnlyRows adds to the failure of etcd's recovery. The command may repeat one that was interrupted in its second half.
+func (b backups) orOnlyRows(err error) error {
+	if b.dump.file == nil || !b.hasCluster {
+		return err
+	}
+	failure := exit.Of(err)
+	return exit.New(failure.Code, failure.Err, problem.Hint("[if] if an earlier run has already recovered etcd, load only "+
+		"the rows with `agent postgresql load {FILE}`", quote.Shell(b.dump.Path)).Or(failure.Hint))
 }
 
 func (g *Group) noDumpText(b backups) string {
@@ -185,7 +223,7 @@ func (g *Group) restoreRows(ctx context.Context, b backups, gone []string) error
 	l := g.newLoad(b.dump, setupTime, gone)
 	state, err := l.prepare(ctx)
 	if err == nil && b.dump.Origin == nil && !state.Started && state.Database != b.dump.Database {
-		err = exit.Refuse("it is not of the database that the snapshot names", problem.Remedy{})
+		return g.restoreRowsOf(ctx, state.Database, b, gone)
 	}
 	if problem.Refused(err).Remedy.Cause == problem.DatabaseInUse.Code {
 		return g.Println("The dump was not loaded, because PostgreSQL is running and still has its tables.")
@@ -196,4 +234,19 @@ func (g *Group) restoreRows(ctx context.Context, b backups, gone []string) error
 			failure.Hint.Then(l.again("do not repeat the recovery. To load the dump")))
 	}
 	return l.run(ctx, state)
+}
+
+// restoreRowsOf chooses again among dumps that name only their database.
+func (g *Group) restoreRowsOf(ctx context.Context, database string, b backups, gone []string) (err error) {
+	b.dump, err = g.firstSound(ctx, slices.DeleteFunc(b.candidates, func(f dumps.File) bool { return f.Database != database }))
+	if err != nil {
+		return err
+	}
+	if b.dump.file == nil {
+		return exit.Fail("etcd was recovered, but no dump in "+quote.Text(b.folder)+" is known to be of this fleet's database",
+			problem.Hint("do not repeat the recovery. If you know which dump is the right one, run `agent postgresql load FILE`"))
+	}
+	defer b.close()
+	g.Note("loading " + quote.Text(b.dump.Path) + " instead, which is of the database that the snapshot names")
+	return g.restoreRows(ctx, b, gone)
 }

@@ -26,39 +26,45 @@ func isFolder(path string) bool {
 	return err == nil && info.IsDir() && path != cli.StandardStream
 }
 
-// newestSnapshot returns the snapshot in a folder to recover from, and what it has compared that with.
-func (g *Group) newestSnapshot(ctx context.Context, from string, otherFleet bool) (newest control.Snapshot,
-	fleet control.Origin, err error) {
+// foundSnapshot is the one in a folder to recover from.
+type foundSnapshot struct {
+	control.Snapshot
+	dated bool           // Taken comes from a board's description, and not from the file's time
+	fleet control.Origin // what the snapshot was compared with
+}
+
+func (g *Group) newestSnapshot(ctx context.Context, from string, otherFleet bool) (newest foundSnapshot, err error) {
 	files, err := snapshots.FindFiles(ctx, from)
 	if errors.Is(err, fs.ErrPermission) {
-		return newest, fleet, g.unreadableFolder(from, err)
+		return newest, g.unreadableFolder(from, err)
 	}
 	if err != nil {
-		return newest, fleet, exit.New(exit.Failed, fmt.Errorf("cannot search %s for snapshots: %w", quote.Text(from), err),
+		return newest, exit.New(exit.Failed, fmt.Errorf("cannot search %s for snapshots: %w", quote.Text(from), err),
 			"check the drive, or name a snapshot file with --from")
 	}
 	if len(files) == 0 {
-		return newest, fleet, noUsableSnapshot(from)
+		return newest, noUsableSnapshot(from)
 	}
-	fleet, err = g.knownOrigin(ctx)
+	newest.fleet, err = g.knownOrigin(ctx)
 	if err != nil {
-		return newest, fleet, err
+		return newest, err
 	}
 	reader, err := host.DatabaseReader(g.App)
 	if err != nil {
-		return newest, fleet, err
+		return newest, err
 	}
-	search := folderSearch{folder: from, fleet: fleet, otherFleet: otherFleet, note: g.Note,
+	search := folderSearch{folder: from, fleet: newest.fleet, otherFleet: otherFleet, note: g.Note,
 		read: func(s control.Snapshot) (control.Snapshot, error) {
 			return snapshots.DescribeFound(ctx, s, g.ScratchDir(), reader)
 		}}
-	newest, err = search.newest(files)
+	newest.Snapshot, err = search.newest(files)
 	if err != nil {
-		return newest, fleet, err
+		return newest, err
 	}
 	g.Note(fmt.Sprintf("the newest usable snapshot in %s is %s, from %s", quote.Text(from), quote.Text(newest.Name),
 		newest.Taken.Local().Format("2006-01-02 15:04")))
-	return newest, fleet, nil
+	newest.dated = isDescribed(newest.Name, files)
+	return newest, nil
 }
 
 func noUsableSnapshot(folder string) error {
@@ -148,7 +154,7 @@ func (f folderSearch) newest(files []control.Snapshot) (control.Snapshot, error)
 func (f folderSearch) newestOf(candidates, files []control.Snapshot) (control.Snapshot, error) {
 	slices.SortStableFunc(candidates, newerFirst)
 	for i, s := range candidates {
-		if slices.ContainsFunc(files, func(file control.Snapshot) bool { return file.Name == s.Name && file.SHA256 != "" }) {
+		if isDescribed(s.Name, files) {
 			var err error
 			if s, err = f.readSound(s); err != nil {
 				return s, err
@@ -166,6 +172,11 @@ func (f folderSearch) newestOf(candidates, files []control.Snapshot) (control.Sn
 		return s, nil
 	}
 	return control.Snapshot{}, nil
+}
+
+// isDescribed reports whether a board has stored a description beside that file.
+func isDescribed(name string, files []control.Snapshot) bool {
+	return slices.ContainsFunc(files, func(file control.Snapshot) bool { return file.Name == name && file.SHA256 != "" })
 }
 
 // readSound reads a file. It returns the zero value, and tells the user, if the file must not be used.

@@ -81,7 +81,8 @@ func (g *Group) followEarlierRecovery(ctx context.Context, o cli.OperationOption
 	run := retry.EarlierRun{Key: lastRecovery, Sent: sent, Outcome: retry.Running, Piped: piped}
 	switch underWay, made := recoveryTaken(sent, replace, now); {
 	case made:
-		run.Outcome, run.Superseded = retry.Done, int64(*now.Cluster.Generation) > max(sent.Number, 1)+1
+		// Boards without a cluster continue with the generations of the snapshot, which may be any.
+		run.Outcome, run.Superseded = retry.Done, sent.Number > 0 && int64(*now.Cluster.Generation) > sent.Number+1
 	case !underWay:
 		run.Outcome = retry.NoEffect
 	}
