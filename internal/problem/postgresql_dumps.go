@@ -20,7 +20,7 @@ var (
 	RecoverFirst = cause("load/no-cluster", "[last-resort] if all boards are new, restore etcd's keys and the rows "+
 		"together with `agent recover --from FOLDER`\n[if or] otherwise, run `agent status` to see what the boards are waiting for")
 	DatabaseInUse = cause("load/tables", "[if discard] to replace the database, save it with `agent postgresql dump FILE`, "+
-		"drop your own databases and tables in psql, and repeat the command")
+		"drop your own databases and tables in psql, and then load the dump")
 	DatabaseWithoutPrimary = cause("load/no-primary", "run `agent status` to see how that database gets a primary again")
 	RowsOffline            = cause("load/offline", "[power] switch on the boards that are offline\n"+
 		"[last-resort or] if they will never return, run `agent forget {BOARD}`, and repeat the command")

@@ -34,6 +34,8 @@ type Summary struct {
 	Primary     *string  `json:"primary"`
 	Synchronous []string `json:"synchronous"` // each confirmed commit is on at least one of these replicas
 	Streaming   []string `json:"streaming"`
+	// Database is the system identifier of the primary's database, if that is known.
+	Database string `json:"database,omitempty"`
 	// Exists is false until the first board has created the database.
 	Exists bool `json:"exists"`
 	// Writable is nil if the primary does not say whether it takes writes.
@@ -190,6 +192,7 @@ func (j *judgement) summarize() {
 	}
 	j.primary = leader
 	s.Primary = &leader.Name
+	s.Database = r.Database
 }
 
 func (j *judgement) onlineBoards(members []string) []string {

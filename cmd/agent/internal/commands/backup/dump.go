@@ -19,6 +19,7 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/sudo"
 	"muster/internal/durable"
+	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
@@ -197,20 +198,33 @@ func (g *Group) spoolDump(ctx context.Context) (file *os.File, summary string, e
 	return file, summary, nil
 }
 
-// askDatabaseBoard returns the status. If the board that answers a laptop has no working PostgreSQL, the primary gets the
-// requests that follow.
+// askDatabaseBoard returns the status. On a laptop, the requests that follow go to the board that has answered, or to the
+// primary if that board has no working PostgreSQL.
 func (g *Group) askDatabaseBoard(ctx context.Context) (control.Status, error) {
 	s, err := g.Client().StatusForChange(ctx)
-	database, fleet := s.PostgreSQL, g.Laptop.Fleet
-	if err != nil || fleet == nil || g.Laptop.BoardFlag.Given || database == nil || slices.Contains(database.Streaming, s.Board.Name) {
+	fleet := g.Laptop.Fleet
+	if err != nil || fleet == nil {
 		return s, err
 	}
+	name := s.Board.Name
+	if d := s.PostgreSQL; d != nil && d.Primary != nil && !g.Laptop.BoardFlag.Given && !slices.Contains(d.Streaming, name) {
+		name = *d.Primary
+	}
 	for _, b := range fleet.Boards() {
-		if b.Name == control.Known(database.Primary) && b.ID != s.Board.ID {
+		if b.Alive && b.Name == name && b.ID != fleet.Target().ID {
 			fleet.Prefer(b)
 		}
 	}
 	return s, nil
+}
+
+// orTooOld rewords the refusal of a board that does not know a request.
+func orTooOld(err error) error {
+	if problem.Refused(err).Remedy.Cause != problem.RemoteNoChanges.Code {
+		return err
+	}
+	return exit.Refuse("the board that answers runs a version of Muster that cannot dump or load PostgreSQL",
+		"upgrade the boards to this version, or use --board to choose one that has it")
 }
 
 // fetchDump writes a fresh dump to an empty file, verifies it, and describes it. Reads of the file still begin at 0.
@@ -218,7 +232,7 @@ func (g *Group) fetchDump(ctx context.Context, file *os.File) (summary string, e
 	client, id := g.Client(), rand.Text()
 	defer client.EndDump(ctx, id)
 	if err := client.AcrossGaps(ctx, func(ctx context.Context) error { return client.StartDump(ctx, id) }); err != nil {
-		return "", err
+		return "", orTooOld(err)
 	}
 	var progress control.DumpProgress
 	to, told := io.NewOffsetWriter(file, 0), time.Now()

@@ -16,6 +16,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/dumps"
 	"muster/agent/dumps/dumptest"
+	"muster/agent/postgresql/decision"
 	"muster/cmd/agent/internal/agenttest"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/clitest"
@@ -87,6 +88,7 @@ func withDatabase(t *testing.T, d *database) *clitest.Harness {
 	d.transfers.Stage = func(int64) (string, error) { return t.TempDir(), nil }
 	status := agenttest.Healthy()
 	status.BackupAge = &control.BackupAge{Dump: new(control.DumpAge)}
+	status.PostgreSQL = &decision.Summary{Database: "1"}
 	agenttest.ServeHandler(t, a.RunDir, control.Handler(struct {
 		*agenttest.Agent
 		*database
@@ -235,6 +237,32 @@ func TestARecoveryComparesOldDumpsWithTheSnapshot(t *testing.T) {
 		err = g.restoreRows(t.Context(), b, nil)
 		if b.close(); !bytes.Equal(d.loaded, want) || (err == nil) != (want != nil) {
 			t.Errorf("for database %s, it loads %q: %v", named, d.loaded, err)
+		}
+	}
+}
+
+func TestARecoveryThatLoadsNothing(t *testing.T) {
+	hasTables := problem.DatabaseInUse.Refuses("it has tables").Err()
+	for name, c := range map[string]struct {
+		database    string
+		refusal     error
+		unconfirmed bool
+		code        int
+	}{
+		"the database has survived":         {"1", hasTables, false, exit.Done},
+		"a new one has a table":             {"2", hasTables, false, exit.Refused},
+		"a repetition that is not answered": {"1", nil, true, exit.Failed},
+	} {
+		d := &database{states: []control.LoadState{{}}, refusal: c.refusal}
+		a := withDatabase(t, d)
+		a.Global.RunDir, a.Stdin = a.RunDir, strings.NewReader("n\n")
+		b := backups{unconfirmed: c.unconfirmed, dump: soundDump{Database: c.database, Origin: new(control.Origin), file: os.Stdin, checksum: "a"}}
+		code := exit.Done
+		if err := groupOf(a).restoreRows(t.Context(), b, nil); err != nil {
+			code = exit.Of(err).Code
+		}
+		if code != c.code || d.loaded != nil {
+			t.Errorf("%s: exit %d, and it has loaded %q", name, code, d.loaded)
 		}
 	}
 }

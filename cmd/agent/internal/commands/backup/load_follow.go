@@ -58,7 +58,7 @@ func (l *load) ask(ctx context.Context, call func(*control.Client, context.Conte
 			break
 		}
 	}
-	return output.Escaped(state), err
+	return output.Escaped(state), orTooOld(err)
 }
 
 // prepare waits until the board knows what the load would do. The state is Started if an earlier run of the command has

@@ -162,7 +162,12 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 	}
 	defer found.close()
 	how.From = found.source
-	if err := g.recoverEtcd(ctx, o, how, g.backupsText(found)); err != nil {
+	found.unconfirmed, found.yes = true, o.Yes
+	confirm := func(plan string) error {
+		found.unconfirmed = false
+		return g.Confirm(ctx, o.Yes, plan+g.backupsText(found))
+	}
+	if err := g.recoverEtcd(ctx, o, how, confirm); err != nil {
 		return found.orOnlyRows(err)
 	}
 	// Until the rows are back too, a repeated command only follows this recovery, and then continues with the load.
@@ -173,8 +178,8 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 	return nil
 }
 
-// recoverEtcd adds more to the description that the owner confirms.
-func (g *Group) recoverEtcd(ctx context.Context, o cli.OperationOptions, how control.Recovery, more string) error {
+// recoverEtcd does not call confirm if it only follows an earlier run.
+func (g *Group) recoverEtcd(ctx context.Context, o cli.OperationOptions, how control.Recovery, confirm func(plan string) error) error {
 	client, shown, given := g.Client(), how.From, false
 	digest, piped := g.recoveryDigest(how)
 	if over, err := g.followEarlierRecovery(ctx, o, digest, piped, how.Replace); over {
@@ -210,7 +215,7 @@ func (g *Group) recoverEtcd(ctx context.Context, o cli.OperationOptions, how con
 	if over, err := g.followEarlierRecovery(ctx, o, digest, piped, how.Replace); over { // an upload takes time
 		return err
 	}
-	if err := g.Confirm(ctx, o.Yes, plan+"\n"+estimate.Recovery(source)+more); err != nil {
+	if err := confirm(plan + "\n" + estimate.Recovery(source)); err != nil {
 		return err
 	}
 	progress := recoveryProgress{before: before, source: source.Name, here: source.Snapshot != nil}

@@ -31,8 +31,10 @@ type backups struct {
 
 	// needsRows is true if the boards have PostgreSQL, or are about to set it up, and it is not known to have tables.
 	needsRows  bool
-	hasCluster bool // and etcd is already there for it
-	noSetup    bool // the board that answers is known to have no PostgreSQL
+	hasCluster bool   // and etcd is already there for it
+	obstacle   string // why the board that answers cannot load a dump, or ""
+	// unconfirmed is true if the command only follows an earlier run, and so has not shown its plan. yes is its --yes.
+	unconfirmed, yes bool
 }
 
 func (b backups) close() { b.dump.file.Close() }
@@ -62,8 +64,12 @@ func (g *Group) findBackups(ctx context.Context, how control.Recovery) (b backup
 	}
 	// Only a fleet with PostgreSQL refuses a load, waits for one, or is ready for one.
 	state, err := g.Client().LoadState(ctx, control.Loading{SHA256: "none"})
-	b.noSetup = state.Absent
 	cause := problem.Refused(err).Remedy.Cause
+	if state.Absent {
+		b.obstacle = "does not set up PostgreSQL. First prepare the boards again with --application postgresql"
+	} else if cause == problem.RemoteNoChanges.Code {
+		b.obstacle = "runs an older version of Muster. First install this version on the boards"
+	}
 	b.hasCluster = err == nil && !state.Absent
 	b.needsRows = b.hasCluster || cause == problem.RecoverFirst.Code || cause == problem.RowsOffline.Code
 	return b, nil
@@ -168,9 +174,8 @@ func (g *Group) backupsText(b backups) (text string) {
 			text += " It does not name its fleet. If the snapshot names another database, the newest dump of that one is " +
 				"loaded instead."
 		}
-		if b.noSetup {
-			text += "\nWarning: the board that answers does not set up PostgreSQL, so that load will fail. To avoid that, " +
-				"first prepare the boards again with --application postgresql."
+		if b.obstacle != "" {
+			text += "\nWarning: that load will fail, because the board that answers " + b.obstacle + "."
 		}
 	case b.needsRows:
 		text += "\n" + g.noDumpText(b)
@@ -225,8 +230,11 @@ func (g *Group) restoreRows(ctx context.Context, b backups, gone []string) error
 	if err == nil && b.dump.Origin == nil && !state.Started && state.Database != b.dump.Database {
 		return g.restoreRowsOf(ctx, state.Database, b, gone)
 	}
-	if problem.Refused(err).Remedy.Cause == problem.DatabaseInUse.Code {
+	if problem.Refused(err).Remedy.Cause == problem.DatabaseInUse.Code && g.runsDatabaseOf(ctx, b.dump) {
 		return g.Println("The dump was not loaded, because PostgreSQL is running and still has its tables.")
+	}
+	if err == nil && b.unconfirmed && !state.Started {
+		err = g.Confirm(ctx, b.yes, g.loadPlanText(b.dump, state))
 	}
 	if err != nil {
 		failure := exit.Of(err)
@@ -234,6 +242,12 @@ func (g *Group) restoreRows(ctx context.Context, b backups, gone []string) error
 			failure.Hint.Then(l.again("do not repeat the recovery. To load the dump")))
 	}
 	return l.run(ctx, state)
+}
+
+// runsDatabaseOf tells the database that has outlived etcd from a new one, in which a client has merely created a table.
+func (g *Group) runsDatabaseOf(ctx context.Context, dump soundDump) bool {
+	s, err := g.Client().Status(ctx)
+	return err == nil && s.PostgreSQL != nil && s.PostgreSQL.Database == dump.Database
 }
 
 // restoreRowsOf chooses again among dumps that name only their database.

@@ -55,7 +55,7 @@ func (g *Group) promote(ctx context.Context, o cli.OperationOptions, board strin
 		return err
 	}
 	if before.PostgreSQL == nil {
-		return exit.Refuse("this fleet has no PostgreSQL that Muster has set up", problem.NoSuchDatabase.Remedy())
+		return exit.Refuse("the status shows no PostgreSQL that Muster has set up", problem.NoSuchDatabase.Remedy())
 	}
 	choice, err := g.Client().Promote(ctx, control.Promotion{Board: board, Check: true})
 	if err != nil {
