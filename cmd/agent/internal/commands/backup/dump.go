@@ -224,7 +224,7 @@ func orTooOld(err error) error {
 		return err
 	}
 	return exit.Refuse("the board that answers runs a version of Muster that cannot dump or load PostgreSQL",
-		"upgrade the boards to this version, or use --board to choose one that has it")
+		problem.Note("upgrade the boards to this version, or use --board to choose one that has it"))
 }
 
 // fetchDump writes a fresh dump to an empty file, verifies it, and describes it. Reads of the file still begin at 0.
