@@ -199,19 +199,19 @@ func TestThreeAgentsFoundRestartAndEnd(t *testing.T) {
 		}
 		return all
 	}
-	healthy := func(s control.Status) bool {
-		return s.Cluster.Quorum != nil && *s.Cluster.Quorum && len(s.Members) == 3 && s.Board.Role == "voter" &&
-			s.Cluster.Leader != nil
+	// The state is that of the last decision, so it can lag behind the quorum, which the status reads afresh.
+	healthy := func(state string) func(control.Status) bool {
+		return func(s control.Status) bool {
+			return s.Cluster.Quorum != nil && *s.Cluster.Quorum && len(s.Members) == 3 && s.Board.Role == "voter" &&
+				s.Cluster.Leader != nil && s.Board.State == state
+		}
 	}
 	first := start()
 	ids := map[string]bool{}
 	var founded control.Status
 	for _, r := range first {
-		founded = r.status(t, "a voter with a quorum", healthy)
+		founded = r.status(t, "a voter with a quorum", healthy("found/agreed"))
 		ids[*founded.Cluster.ID] = true
-		if founded.Board.State != "found/agreed" {
-			t.Errorf("%s: state %s, want found/agreed", r.config.Name, founded.Board.State)
-		}
 	}
 	if len(ids) != 1 {
 		t.Fatalf("cluster IDs %v, want one", ids)
@@ -230,10 +230,9 @@ func TestThreeAgentsFoundRestartAndEnd(t *testing.T) {
 		}
 	}
 	for _, r := range start() {
-		s := r.status(t, "back with a quorum", healthy)
-		if s.Board.State != "restart" || *s.Cluster.ID != *founded.Cluster.ID {
-			t.Errorf("%s: state %s, cluster %s; want restart and the same cluster", r.config.Name, s.Board.State,
-				*s.Cluster.ID)
+		s := r.status(t, "back with a quorum", healthy("restart"))
+		if *s.Cluster.ID != *founded.Cluster.ID {
+			t.Errorf("%s: cluster %s, want the same cluster", r.config.Name, *s.Cluster.ID)
 		}
 	}
 	p, err := profiles.Load(profile)
