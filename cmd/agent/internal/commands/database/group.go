@@ -21,8 +21,8 @@ func (g *Group) Commands() []*cobra.Command {
 	cmd := cli.ParentCommand(&cobra.Command{
 		Use:   "postgresql",
 		Short: "Back up, load and reach the PostgreSQL that Muster has set up",
-		Long: `These commands are for a fleet that was created with "agent init --application postgresql". They work on a
-board and from another computer, and need no PostgreSQL programs there.`,
+		Long: `These commands are for a fleet in which Muster has set up PostgreSQL. They also
+work from another computer, and need no PostgreSQL programs there.`,
 		Example: "  agent postgresql dump shop.sql.gz",
 	})
 	if g.Dumps != nil {
