@@ -79,12 +79,22 @@ func (f fleet) probed(from, to *board) (all []link) {
 		// Either the datagram or its echo was lost, and only the other board knows which.
 		add(blame.GossipUDP, to.GossipPort, back.Back)
 	}
+	if mayHaveRestarted(from, to) && (p.Client == control.Rejected || p.Peer == control.Rejected) {
+		return all
+	}
 	runs := to.answered() || f.found(to, func(p control.Path) bool { return p.Peer == control.Passed })
 	if runs && !etcdDown(to) && (to.report == nil || to.in("lost-quorum") || !to.report.NeedsHelp()) {
 		add(blame.ClientTCP, to.ClientPort, p.Client)
 		add(blame.PeerTCP, to.PeerPort, p.Peer)
 	}
 	return all
+}
+
+// mayHaveRestarted reports whether a planned restart may explain a refused connection. A board sends its report before the
+// others have probed it, so the restart can begin in between. A firewall would also have failed the background probes.
+func mayHaveRestarted(from, to *board) bool {
+	return to.in("restart/asked", "rotate") && from.report != nil &&
+		!slices.ContainsFunc(from.report.Blocked, func(b control.Blocked) bool { return b.Board == to.Board })
 }
 
 // remembered returns the failures that the background probes have found. They stand in for the results of a requested

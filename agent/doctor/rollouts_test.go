@@ -157,3 +157,19 @@ func TestAPlannedRestartOfEtcdIsNotBroken(t *testing.T) {
 		}
 	}
 }
+
+func TestARestartThatBeginsAfterTheReportIsNoFirewall(t *testing.T) {
+	for _, state := range []string{"restart/asked", "rotate"} {
+		for _, lasting := range []bool{false, true} {
+			w := healthy(4)
+			w.change(3, 2, func(p *control.Path) { fail(control.Rejected, &p.Peer, &p.Client) })
+			w.report(2).State = state
+			if lasting {
+				w.report(3).Blocked = []control.Blocked{{Board: id(2), Port: 2380}}
+			}
+			if first := findings(w.Reports)[0]; isBroken(first) != lasting {
+				t.Errorf("%s, lasting: %v: doctor begins with %+v", state, lasting, first)
+			}
+		}
+	}
+}
