@@ -24,7 +24,7 @@ var (
 		"lost just now, wait a minute, because Patroni may still promote a replica without any loss")
 	DatabaseNeedsEtcd = cause("postgresql/no-etcd", "PostgreSQL cannot have a primary without etcd, so first fix what "+
 		"`agent status` reports")
-	NoSuchDatabase   = cause("postgresql/none", "[if] if you run Patroni yourself, use its own tools, such as patronictl failover\n"+
+	NoSuchDatabase = cause("postgresql/none", "[if] if you run Patroni yourself, use its own tools, such as patronictl failover\n"+
 		"[if or risky] if Muster has set it up and the boards still run 0.6.0, use `agent etcdctl put /cards/postgresql/promote BOARD`")
 	PromotionPending = cause("postgresql/chosen", "the choice stays in force until there is a primary. "+
 		"`agent etcdctl get --prefix /cards/postgresql/replicas/` shows what the board is waiting for")
