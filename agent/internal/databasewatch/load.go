@@ -21,12 +21,15 @@ import (
 
 // prepareLoad says what a load would do. With startOver, it also lets the boards create a database if none has one.
 func (w *Watch) prepareLoad(ctx context.Context, l control.Loading, startOver bool) (control.LoadState, error) {
+	if !postgresql.Selected() && !postgresql.Pending() {
+		return control.LoadState{Absent: true}, nil
+	}
 	if w == nil || w.judged.Load() == nil {
 		return control.LoadState{Waiting: "waiting for the agent to start"}, nil
 	}
 	s, _ := w.config.Look()
 	switch {
-	case !w.config.OwnsHost || s.Fleet.Left || !postgresql.Selected() && !postgresql.Pending():
+	case !w.config.OwnsHost || s.Fleet.Left:
 		return control.LoadState{Absent: true}, nil
 	case s.Target.Cluster == "":
 		return control.LoadState{}, problem.RecoverFirst.Refuses("the boards have no etcd cluster, which PostgreSQL needs").Err()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/postgresql"
 	"muster/internal/problem"
 )
 
@@ -38,5 +39,14 @@ func TestWhichCommandGetsALoadsResult(t *testing.T) {
 		if state.Started != c.started || (err != nil) != c.refused {
 			t.Errorf("%s: %+v, %v", name, state, err)
 		}
+	}
+}
+
+func TestABoardThatHasJustStartedKnowsThatItHasNoPostgreSQL(t *testing.T) {
+	if postgresql.Selected() || postgresql.Pending() {
+		t.Skip("this machine is a board with PostgreSQL")
+	}
+	if state, err := New(Config{}).prepareLoad(t.Context(), control.Loading{}, false); !state.Absent || err != nil {
+		t.Errorf("%+v, %v", state, err)
 	}
 }
