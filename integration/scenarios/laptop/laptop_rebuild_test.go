@@ -108,7 +108,7 @@ func TestLaptop_RebuildKeepsWhatTheLaptopSaw(t *testing.T) {
 			"--command-timeout 3s get app/key && echo served", fleet.ClientURLs(o.on)[0], name)
 	}
 	o.Says(get("web"), 0, "served")
-	o.types(get("thief"), 1, "connection error")
+	o.types(get("thief"), 1, "latest balancer error") // the member closes the connection before or after the client's first write
 	o.types("agent cert list $P | grep thief", 0, "revoked")
 	if !strings.Contains(said, "stay revoked: thief.") {
 		t.Error("the recovery did not name the later revocation")
