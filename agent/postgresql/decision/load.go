@@ -94,7 +94,7 @@ func PlanLoad(f Fleet, k Keys, v Verdict, gone []string) LoadStep {
 	if leader, _ := f.boardOf(k.Leader()); k.Leader() != "" && leader.current().State == Primary {
 		// The primary outranks any other copy of its own database.
 		return refuseOffline(slices.DeleteFunc(offline, func(b Board) bool {
-			return b.Report == nil || b.Report.Database == "" || b.Report.Database == leader.Report.Database
+			return b.Report != nil && (b.Report.Empty || b.Report.Database != "" && b.Report.Database == leader.Report.Database)
 		}))
 	}
 	holders := j.where(func(b Board) bool {
