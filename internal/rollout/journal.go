@@ -17,7 +17,7 @@ type Journal struct {
 	Editions       []Edition       `json:"editions"` // the settings revisions, newest first
 	SignedRequests []SignedRequest `json:"orders"`   // the newest signed upgrade and the newest signed reboot
 	// Round increases whenever the rollouts are resumed, a new settings revision is added, or old failures are dropped.
-	// In a merge, Failures and Confirmed of a later round replace those of an earlier one.
+	// In a merge, Failures and Confirmed of a later round replace those of an earlier one, but see [Journal.outlasting].
 	Round     int64        `json:"round"`
 	Failures  []Failure    `json:"failures"`
 	Confirmed Confirmation `json:"confirmed"`
@@ -135,21 +135,32 @@ func (j Journal) Merge(o Journal) Journal {
 		return e.ID == "" || len(e.ID) > maxName || len(e.Text) > MaxEditionText || e.Number < 1 ||
 			e.Number > max(round, j.Newest().Number)
 	})
+	switch {
+	case o.Round > round:
+		j.Round, o.Failures, o.Confirmed = round, nil, Confirmation{}
+	case o.Round < j.Round:
+		o.Failures, o.Confirmed = o.outlasting(j), Confirmation{}
+	case o.Round > j.Round:
+		j.Round, j.Failures, j.Confirmed = round, j.outlasting(o), Confirmation{}
+	}
 	j.Editions = mergeEditions(slices.Concat(j.Editions, heard))
 	j.SignedRequests = mergeSignedRequests(slices.Concat(j.SignedRequests, o.SignedRequests))
-	if o.Round != round {
-		j.Round = round
-		return j
-	}
-	if round > j.Round {
-		j.Round, j.Failures, j.Confirmed = round, nil, Confirmation{}
-	}
 	j.Failures = mergeFailures(slices.Concat(j.Failures, o.Failures))
 	if cmp.Or(cmp.Compare(o.Confirmed.Etcd, j.Confirmed.Etcd),
 		cmp.Compare(o.Confirmed.Revision, j.Confirmed.Revision)) > 0 {
 		j.Confirmed = o.Confirmed
 	}
 	return j.withinLimit()
+}
+
+// outlasting returns the failures that still hold in a journal of a later round. A new settings revision begins a round,
+// but drops only the failures of settings. So if revisions account for all the rounds in between, the later journal lacks
+// the other failures only because it has not heard of them.
+func (j Journal) outlasting(later Journal) []Failure {
+	if later.Round-j.Round > later.Newest().Number-j.Newest().Number {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(j.Failures), func(f Failure) bool { return f.Kind == Settings })
 }
 
 // mergeEditions keeps the newest settings revision and the last few completed ones. Two boards can issue the same

@@ -197,6 +197,45 @@ func TestACompletedRevisionAlwaysWins(t *testing.T) {
 	}
 }
 
+// One side of a split accepts settings, which begins a round, while the other side records a failure. Either can be the
+// board that returns.
+func TestOnlyAResumeClearsAFailure(t *testing.T) {
+	base := Journal{}.WithEdition("base").WithVerdict(Done).Resumed()
+	signedReboot := Change{ID: SignedPrefix + "1", Kind: Reboot}
+	crash := Reason{CauseCrash, "it crashed"}
+	failed := base.WithBadPackage(upgrade, "v1", "first", crash).WithBadPackage(upgrade, "v2", "second", crash).
+		WithFailure(Failure{Change: signedReboot})
+	cancelled := func(j Journal) Journal { return j.WithFailure(Failure{Change: j.Newest().Change()}) }
+	for name, c := range map[string]struct {
+		other Journal
+		stays bool
+	}{
+		"a revision":                     {base.WithEdition("a"), true},
+		"a cancelled revision":           {cancelled(base.WithEdition("a")), true},
+		"several revisions":              {base.WithEdition("a").WithVerdict(Done).WithEdition("b").WithEdition("c"), true},
+		"restored settings":              {base.WithRestored("a", 40), true},
+		"revisions from before a resume": {Journal{}.WithEdition("a").WithEdition("b").WithEdition("c"), true},
+		"a resume":                       {failed.Resumed(), false},
+		"a resume, then a revision":      {failed.Resumed().WithEdition("a"), false},
+		"a revision, then a resume":      {failed.WithEdition("a").Resumed(), false},
+	} {
+		for _, j := range []Journal{failed.Merge(c.other), c.other.Merge(failed)} {
+			_, blocked := j.Failure(upgrade)
+			_, stopped := j.Failure(signedReboot)
+			if blocked != c.stays || (j.Against(upgrade.To) == Conclusive) != c.stays || !stopped {
+				t.Errorf("%s: %+v", name, j)
+			}
+			// A board with 0.6.0 keeps only the failures of the later round, and must still end up with this journal.
+			if j.Round != c.other.Round || !j.Merge(failed).Equal(j) {
+				t.Errorf("%s: the boards do not agree on %+v", name, j)
+			}
+		}
+	}
+	if j := cancelled(requested).Merge(requested.WithEdition("next")); len(j.Failures) > 0 {
+		t.Errorf("the failure of a replaced revision stays: %+v", j)
+	}
+}
+
 // A board without the owner's key has no signed requests, and must not revive one for the boards that have.
 func TestResumeWithoutTheSignedRequestKeepsItStopped(t *testing.T) {
 	signedRequest := SignedRequest{ID: SignedPrefix + "1", Kind: Package, Serial: 1, Version: "2"}
