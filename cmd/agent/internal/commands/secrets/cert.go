@@ -40,6 +40,8 @@ type issueOptions struct {
 	control.Application
 	roles   []string
 	account string // whom an application on this board runs as
+	// namesGateway says that the command has --gateway, be it true or false.
+	namesGateway bool
 }
 
 func (g *Group) certIssueCommand() *cobra.Command {
@@ -49,9 +51,7 @@ func (g *Group) certIssueCommand() *cobra.Command {
 		Short: "Issue a certificate, and give its etcd user a role",
 		Long: `Use --out DIR for an application on another computer. To renew the certificate,
 for example after "agent rotate", run the same command again. It replaces the
-files in DIR only if they hold this cluster's certificate for the same NAME. The
-new certificate is valid for as many days as the old one was, unless you give
---days. It also keeps the --gateway setting.
+files in DIR only if they hold this cluster's certificate for the same NAME.
 
 Use --for USER, as root, for an application on this board. The files are written
 to /var/lib/muster-certs/NAME, only that user can read them, and the agent
@@ -67,7 +67,11 @@ unpack it.
 
 A new application gets no keys unless you give --role. For all keys, use
 --role '*:rw'. For an existing application, --role replaces the permissions that
-it gave before, and without --role they are kept.`,
+it gave before.
+
+When you issue a certificate again, with --for or into the same DIR, it keeps
+every setting that you do not name: the permissions, the number of days, and
+--gateway. To switch that off, give --gateway=false.`,
 		Example: `  # Read and write the keys below app/, from another computer:
   agent cert issue web --role app/:rw --out web
   # Also read config/, as the Linux user www-data on this board:
@@ -76,7 +80,7 @@ it gave before, and without --role they are kept.`,
   agent cert issue patroni --gateway --role /service/:rw --for postgres`,
 		Args: cli.WithUsage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.Name = args[0]
+			o.Name, o.namesGateway = args[0], cmd.Flags().Changed("gateway")
 			if err := o.check(); err != nil {
 				return err
 			}
@@ -139,10 +143,12 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 		if o.Dir, err = filepath.Abs(o.Dir); err != nil {
 			return err
 		}
-		if err := g.checkCertificateDir(ctx, &o.Application); err != nil {
+		if err := g.checkCertificateDir(ctx, &o); err != nil {
 			return err
 		}
 	} else if made, err = g.makeRoom(o); err != nil {
+		return err
+	} else if err := g.inheritFromRoom(&o); err != nil {
 		return err
 	}
 	if o.Days > 0 {

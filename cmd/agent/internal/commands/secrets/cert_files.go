@@ -6,7 +6,9 @@ import (
 	"context"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"math"
 	"path/filepath"
@@ -23,8 +25,7 @@ import (
 
 // checkCertificateDir accepts a directory without a certificate, or with one that this fleet has issued for the same
 // name. The fleet's list decides that, because the authority changes with the secret, and two fleets may have one name.
-// A renewal inherits the kind and the lifetime of the old certificate.
-func (g *Group) checkCertificateDir(ctx context.Context, app *control.Application) error {
+func (g *Group) checkCertificateDir(ctx context.Context, app *issueOptions) error {
 	occupied := applications.CheckOut(app.Dir)
 	if occupied == nil {
 		return nil
@@ -48,11 +49,28 @@ func (g *Group) checkCertificateDir(ctx context.Context, app *control.Applicatio
 	if i < 0 {
 		return exit.Usage(elsewhere, "%s holds a certificate that this fleet has not issued for %s", app.Dir, app.Name)
 	}
-	if c := issued[i]; c.Until != nil && app.Days == 0 {
-		app.Days = max(1, int(math.Round(c.Until.Sub(c.Issued).Hours()/24)))
-	}
-	app.Gateway = app.Gateway || old.User != ""
+	app.inherit(old, issued[i])
 	return nil
+}
+
+// inheritFromRoom is for an application on this board. Its certificate has no expiry, so the files have all its settings.
+func (g *Group) inheritFromRoom(o *issueOptions) error {
+	old, err := applications.ReadExported(applications.Room(g.Global.StateDir, o.Name))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("no certificate was issued, because the settings of the present one could not be read: %w", err)
+	}
+	o.inherit(old, control.Certificate{})
+	return nil
+}
+
+// inherit gives a reissue every setting of the old certificate that the command does not name.
+func (o *issueOptions) inherit(old applications.Exported, listed control.Certificate) {
+	if listed.Until != nil && o.Days == 0 {
+		o.Days = max(1, int(math.Round(listed.Until.Sub(listed.Issued).Hours()/24)))
+	}
+	if !o.namesGateway {
+		o.Gateway = old.User != ""
+	}
 }
 
 // certificateToDir writes the files of a certificate for the user who called the command.
