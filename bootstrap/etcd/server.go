@@ -116,9 +116,10 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	users, database := login.New(calls), newStopGuard()
 	access, pages := newAccessGate(), &pageSizeGuard{dir: c.Dir}
 	peers := &peerReconnector{peerURL: cmp.Or(c.ListenPeerURL, c.PeerURL), lg: lg}
+	denials := &denialLog{lg: lg, logged: map[denial]time.Time{}}
 	cfg.GRPCAdditionalServerOptions = slices.Concat(database.options(), clients.options(), access.options(),
-		users.Options(), gate.Options(), pages.options(), peers.options(), calls.Options(),
-		[]grpc.ServerOption{grpc.NumStreamWorkers(callWorkers)})
+		users.Options(), separateCallers(), denials.options(), gate.Options(), pages.options(), peers.options(),
+		calls.Options(), []grpc.ServerOption{grpc.NumStreamWorkers(callWorkers)})
 	if c.Gateway {
 		cfg.UserHandlers = memlimit.LimitJSON(int64(cfg.MaxRequestBytes))
 	}
@@ -209,6 +210,7 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	}
 	database.attach(e.Server)
 	pages.server.Store(e.Server)
+	denials.server.Store(e.Server)
 	gate.Start(e.Server, load.shedder.CloseStalled)
 	go access.settle(ctx, c, e.Server, lg)
 	go users.Run(ctx, e.Server)

@@ -3,6 +3,7 @@ package bugreport
 import (
 	"bytes"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +18,20 @@ const (
 
 // TimeFormat is that of the field "time".
 const TimeFormat = "2006-01-02T15:04:05.000Z07:00"
+
+// ApplicationField names the application that a line is about. The owner needs it in the log, but a bug report goes to
+// strangers, and must pass through [WithoutApplications].
+const ApplicationField = "application"
+
+var applicationNames = regexp.MustCompile(`("` + ApplicationField + `":)` + quoted)
+
+// WithoutApplications returns the lines of a log without the names of applications.
+func WithoutApplications(lines []json.RawMessage) (clean []json.RawMessage) {
+	for _, line := range lines {
+		clean = append(clean, applicationNames.ReplaceAll(line, []byte(`${1}"`+omitted+`"`)))
+	}
+	return clean
+}
 
 // Log keeps the newest lines of the agent's JSON log. The zero value is ready; any goroutine may use it.
 type Log struct {
@@ -115,7 +130,7 @@ func (l *Log) After(number int) (first int, lines []json.RawMessage) {
 func withoutUserData(name string, value json.RawMessage) json.RawMessage {
 	var text string
 	switch {
-	case !bytes.ContainsRune(value, '"') && value[0] != '[', describesServer(name):
+	case !bytes.ContainsRune(value, '"') && value[0] != '[', describesServer(name), name == ApplicationField:
 		return value
 	case !slices.Contains([]string{"message", "error", "last_words"}, name), json.Unmarshal(value, &text) != nil:
 		return jsonString(omitted)
@@ -133,7 +148,7 @@ func withoutUserData(name string, value json.RawMessage) json.RawMessage {
 
 func describesServer(field string) bool {
 	return slices.Contains([]string{"level", "logger", "exit", "took", "path", "remote-addr", "address", "alarm",
-		"stack"}, field) ||
+		"stack", "denied-call"}, field) ||
 		slices.ContainsFunc([]string{"-id", "_id", "-url", "-urls", "-duration", "-interval", "-timeout", "-version",
 			"-size", "-dir"}, func(suffix string) bool { return strings.HasSuffix(field, suffix) })
 }

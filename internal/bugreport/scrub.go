@@ -1,5 +1,5 @@
-// Package bugreport makes the output of `agent report` and `agent logs` safe to share. It keeps the recent log without user data, and
-// removes secrets from documents.
+// Package bugreport makes the output of `agent report` and `agent logs` safe to share. It keeps the recent log without
+// keys and values, and removes secrets from documents.
 //
 // The log is kept in memory, because the service cannot read the systemd journal. etcd logs keys, values and user names
 // in fields that change between its releases, so only fields that are known to be harmless keep their text.

@@ -119,9 +119,9 @@ func (s *Server) ownBugReport(ctx context.Context) (json.RawMessage, error) {
 		d.Versions["kernel"] = unix.ByteSliceToString(system.Release[:])
 	}
 	if s.logs != nil {
-		d.Log = s.logs.Recent()
+		d.Log = bugreport.WithoutApplications(s.logs.Recent())
 		previous, _ := s.logs.Read(control.LogQuery{Previous: true}) // the rest is still worth a report
-		d.PreviousLog = previous.Lines
+		d.PreviousLog = bugreport.WithoutApplications(previous.Lines)
 	}
 	if p := v.Profile; p != nil {
 		d.Settings = p.Settings().Shown()
