@@ -12,7 +12,7 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// accessRetry is the least time between two attempts to turn access control on. It also outlasts the child's next
+// accessRetry is the least time between two attempts to change access control. It also outlasts the child's next
 // report, so that a success is not repeated.
 const accessRetry = 5 * time.Second
 
@@ -41,33 +41,57 @@ func (a *Agent) hearAccessChoice(heard control.AccessChoice) {
 	}
 }
 
-// enforceAccess turns access control on in the background while bootstrap.EnablesAccess holds.
+// enforceAccess turns access control on, or records its state, in the background.
 func (f *fleet) enforceAccess(ctx context.Context, s bootstrap.State) {
-	if !bootstrap.EnablesAccess(s) || s.Now.Sub(f.access.triedAt) < accessRetry || f.access.busy.Swap(true) {
+	work, failed := f.enableAccess, "could not turn on access control, will retry"
+	if !bootstrap.EnablesAccess(s) {
+		if !bootstrap.FollowsAccess(s) {
+			return
+		}
+		work, failed = f.followAccess, "could not record the state of access control, will retry"
+	}
+	if s.Now.Sub(f.access.triedAt) < accessRetry || f.access.busy.Swap(true) {
 		return
 	}
 	f.access.triedAt = s.Now
 	config := f.monitor.Target().Client()
 	go func() {
 		defer f.access.busy.Store(false)
-		granted, err := ensureAccess(ctx, config, f.issuer.Applications())
+		c, err := etcd.Dial(config)
+		if err == nil {
+			defer c.Close()
+			err = work(ctx, c)
+		}
 		if err != nil {
-			f.log.Warn().Err(err).Msg("could not turn on access control, will retry")
-			return
+			f.log.Warn().Err(err).Msg(failed)
 		}
-		text := "access control is on now, which is the default for a fleet with TLS"
-		if len(granted) > 0 {
-			text += ". These applications had no role, and were given one for all keys: " + strings.Join(granted, ", ")
-		}
-		f.log.Warn().Msg(text)
 	}()
 }
 
-func ensureAccess(ctx context.Context, config etcd.ClientConfig, applications []etcd.Application) ([]string, error) {
-	c, err := etcd.Dial(config)
+func (f *fleet) enableAccess(ctx context.Context, c *etcd.Client) error {
+	choice := f.issuer.Access()
+	granted, err := c.EnsureAccess(ctx, f.issuer.Applications())
 	if err != nil {
-		return nil, err
+		return err
 	}
-	defer c.Close()
-	return c.EnsureAccess(ctx, applications)
+	if state, err := c.Access(ctx); state != etcd.AccessOn {
+		return err
+	}
+	text := "access control is on now, which is the default for a fleet with TLS"
+	if len(granted) > 0 {
+		text += ". These applications had no role, and were given one for all keys: " + strings.Join(granted, ", ")
+	}
+	f.log.Warn().Msg(text)
+	if !choice.Off {
+		return nil
+	}
+	// The cluster's data has a later choice, which no agent saw because the members lost TLS right after it.
+	return f.issuer.HearAccess(choice.Next(false))
+}
+
+func (f *fleet) followAccess(ctx context.Context, c *etcd.Client) error {
+	return c.FollowAccess(ctx, func() error {
+		f.log.Info().Msg("access control was enabled with etcdctl, which ends the effect of `agent access off`")
+		return f.issuer.HearAccess(f.issuer.Access().Next(false))
+	})
 }

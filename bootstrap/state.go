@@ -41,6 +41,9 @@ type State struct {
 	Wedged int `json:"Wedged"`
 	// Since when the running etcd has reported the CORRUPT alarm.
 	Alarmed time.Time `json:"Alarmed,omitzero"`
+	// Since when the healthy member has reported that access control is pending, and that its records are lagging.
+	AccessPendingSince time.Time `json:"AccessPendingSince,omitzero"`
+	AccessLaggingSince time.Time `json:"AccessLaggingSince,omitzero"`
 	// Since when a twin has been alive at the present Shadow address.
 	Shadowed time.Time `json:"Shadowed"`
 	// When a twin (Shadow) last disappeared; zero: never.
@@ -241,7 +244,7 @@ func Fold(prev State, facts Observation) State {
 	next = next.watchDropouts(prev).watchNeed(prev).watchPlacement(prev)
 	next = next.watchTiming(prev).watchStray(prev).watchPorts(prev).watchVoterPaths(prev).watchSevered(prev)
 	next = next.watchAddresses(prev).watchSecrets(prev).watchLinks(prev)
-	next = next.watchSpace(prev).watchClaim()
+	next = next.watchSpace(prev).watchClaim().watchAccess()
 	next = next.watchStrain().watchStarvation(prev).watchReversion()
 	next.Warnings = warnings(next)
 	next.Sharing = foldSharing(next)

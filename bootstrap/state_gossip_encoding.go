@@ -50,6 +50,7 @@ func EncodeMetadata(p Peer, most int) ([]byte, error) {
 		func() { p.Checks = "" }, func() { p.Worst = SharedWarning{} },
 		func() { p.Snapshot, p.Measures.Used = 0, 0 }, func() { p.AlarmOf = "" }, func() { p.Missed = Missed{} },
 		func() { p.Link = LinkUnknown },
+		func() { p.AccessOverdue = false },  // the other voters show it too
 		func() { p.EnforcesAccess = false }, // the leader waits for it
 		func() { p.MemoryMiB = 0 },          // the others remember it
 		func() { p.Unreached = "" },         // the voters at the other ends show it too

@@ -88,6 +88,8 @@ type Peer struct {
 	ShutOut bool `json:"ShutOut" gossip:"x"`
 	// It has a member, and its version keeps access control on by default.
 	EnforcesAccess bool `json:"EnforcesAccess,omitempty" gossip:"ac"`
+	// Its member has been without access control for a minute, although the owner has not turned that off.
+	AccessOverdue bool `json:"AccessOverdue,omitempty" gossip:"ao"`
 	// Its member says that etcd's downgrade is enabled.
 	Downgrading bool `json:"Downgrading,omitempty" gossip:"dg"`
 	// Its disk has refused a write. State does not show that for as long as its member keeps running.
@@ -234,6 +236,7 @@ func Metadata(s State, o Own) Peer {
 		p.Restore = o.Restore.shown()
 	}
 	p.Healthy, p.Alarms, p.AlarmOf, p.ShutOut = Healthy(s), s.Etcd.Alarms, s.Etcd.AlarmOf, s.Etcd.ShutOut
+	p.AccessOverdue = accessOverdue(s)
 	p.Space, p.PowersOff = spaceSigns(s), s.Restart.PowersOff
 	p.Downgrading, p.Shortage, p.Unwritable = s.Etcd.Downgrading, s.Disk.Shortage, !s.Disk.writable()
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict

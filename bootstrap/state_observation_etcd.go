@@ -84,8 +84,7 @@ type Etcd struct {
 	Alarms   Alarms     `json:"Alarms"`   // as the local member reports them
 	AlarmOf  string     `json:"AlarmOf"`  // the member that the most severe alarm is about; "": unknown
 	ShutOut  bool       `json:"ShutOut"`  // etcd's access control denies this agent all changes
-	// AccessPending says that access control is off, although the member uses TLS and the owner has not turned it off.
-	AccessPending bool `json:"AccessPending,omitempty"`
+	AccessDuty
 	// Congested says that this member leads, and its link cannot bring the next entry to a quorum in time.
 	Congested bool      `json:"Congested,omitempty"`
 	Fault     Fault     `json:"Fault"`

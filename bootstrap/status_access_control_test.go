@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"strings"
 	"testing"
+
+	"muster/internal/problem"
 )
 
 func TestShutOut(t *testing.T) {
@@ -33,6 +35,26 @@ func TestShutOut(t *testing.T) {
 		got := inWords(accessControlWarning(s))
 		if (got == "") != (row.want == "") || !strings.Contains(got, row.want) {
 			t.Errorf("%s: %q, want %q", row.name, got, row.want)
+		}
+	}
+}
+
+func TestStandbyWarnsOfPendingAccessControl(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit  func(*Peer)
+		warns bool
+		cause string
+	}{
+		"a voter reports it":       {func(*Peer) {}, true, ""},
+		"that voter has no TLS":    {func(p *Peer) { p.PeerURL = "http://10.0.0.2:2380" }, true, problem.AccessPeersWithoutTLS.Code},
+		"that voter is offline":    {func(p *Peer) { p.Alive = false }, false, ""},
+		"it is of another cluster": {func(p *Peer) { p.Cluster = "77" }, false, ""},
+	} {
+		s := seatedBoard()
+		s.peer("b").AccessOverdue = true
+		c.edit(s.peer("b"))
+		if got := accessPendingWarning(s); (len(got) > 0) != c.warns || c.warns && got[0].Remedy.Cause != c.cause {
+			t.Errorf("%s: %+v", name, got)
 		}
 	}
 }

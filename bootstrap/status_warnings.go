@@ -31,6 +31,7 @@ func warnings(s State) []problem.Problem {
 		corruptAlarm,
 		refusalWarnings,
 		accessControlWarning,
+		accessPendingWarning,
 		manualChangeWarnings,
 		onlyVoterOutdatedWarning,
 		applicationWarnings,

@@ -5,9 +5,9 @@ import (
 	"net/http"
 )
 
-// AccessChoice is the owner's last `agent access on` or `agent access off`. A running cluster has that choice in its
-// data. The boards also keep it themselves, because a recovery may use data from before it. The zero value means that
-// the owner has never chosen.
+// AccessChoice is the owner's last `agent access on`, `etcdctl auth enable` or `agent access off`. A running cluster has
+// that choice in its data. The boards also keep it themselves, because a recovery may use data from before it. The zero
+// value means that the owner has never chosen.
 type AccessChoice struct {
 	Count int  `json:"count"` // of the choices so far
 	Off   bool `json:"off"`

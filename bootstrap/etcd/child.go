@@ -35,7 +35,7 @@ const (
 	EventProgress EventKind = "progress"  // the member leads, and what it sees of the others has changed
 	EventPosition EventKind = "mark"      // how far it has applied its log has changed
 	EventHistory  EventKind = "history"   // its log has entered another era
-	EventAccess   EventKind = "access"    // whether access control shuts the agent out, or is pending, has changed
+	EventAccess   EventKind = "access"    // whether access control shuts the agent out, or needs work, has changed
 	EventDisk     EventKind = "disk"      // how much it has written, and how fast it did in the last hour
 	EventCatchUp  EventKind = "catch-up"  // how far it has come, while it lags
 	EventDiskWait EventKind = "disk-wait" // whether one of its threads waits for the disk has changed
@@ -69,8 +69,8 @@ type Event struct {
 	History bootstrap.History
 	// ShutOut comes with access: the agent may not change the membership or move leadership.
 	ShutOut bool
-	// AccessPending comes with access too: access control is off, although the owner has not turned it off.
-	AccessPending bool
+	// AccessDuty comes with access too.
+	AccessDuty bootstrap.AccessDuty
 	// Used comes with disk: within so many ms 99 of 100 writes of its log were on the disk; 0: there were too few.
 	// Written are the bytes that it has written since it began, to whatever file. Once it has ended, [Written] has
 	// them.
@@ -215,7 +215,7 @@ func (c *Child) handleMessage(line []byte) {
 		c.push(Event{Kind: m.Event, Members: m.Members, Progress: m.Progress, Position: m.Position, Used: m.Used,
 			Written: m.Written})
 	case EventAccess:
-		c.push(Event{Kind: m.Event, ShutOut: m.ShutOut, AccessPending: m.AccessPending})
+		c.push(Event{Kind: m.Event, ShutOut: m.ShutOut, AccessDuty: m.AccessDuty})
 	case EventCatchUp, EventDiskWait:
 		c.push(Event{Kind: m.Event, CatchUp: m.CatchUp, Waits: m.Waits})
 	case EventSpace, EventDefragmenting:

@@ -4,7 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"muster/internal/problem"
 )
@@ -53,32 +54,35 @@ func (c *Client) Access(ctx context.Context) (AccessState, error) {
 
 // EnableAccess is [Client.EnsureAccess] at the owner's request, so it also ends an earlier [Client.DisableAccess].
 func (c *Client) EnableAccess(ctx context.Context, applications []Application) (granted []string, err error) {
-	if err := c.converge(ctx, accessCalls*c.timeout, func(ctx context.Context) error {
-		return c.access().removeRole(ctx, offRole)
-	}); err != nil {
-		return nil, problem.TryAgain.Remedy().For(fmt.Errorf("cannot enable access control: %w", err))
-	}
-	return c.EnsureAccess(ctx, applications)
+	return c.enableAccess(ctx, applications, true)
 }
 
 // EnsureAccess turns access control on, unless the owner has turned it off. The client's certificate must be root's.
-// Applications that worked without a role get one for all keys, and are returned by name.
+// In data of 0.5.0 or earlier, applications that worked without a role get one for all keys, and are returned by name.
 func (c *Client) EnsureAccess(ctx context.Context, applications []Application) (granted []string, err error) {
+	return c.enableAccess(ctx, applications, false)
+}
+
+func (c *Client) enableAccess(ctx context.Context, applications []Application, chosen bool) (granted []string, err error) {
 	if c.files.CA == "" {
 		return nil, errors.New("cannot enable access control: clients without a certificate would be locked out. " +
 			"Enable TLS first (etcd.tls in the profile)")
 	}
 	err = c.converge(ctx, passwordCalls*c.timeout, func(ctx context.Context) error {
-		status, err := c.c.AuthStatus(ctx)
-		if err != nil || status.Enabled {
+		r, err := c.access().read(ctx)
+		if err != nil || r.ownerOff && !chosen {
 			return err
 		}
-		if err := c.addMissingUsers(ctx, applications); err != nil {
+		names, err := c.migrate(ctx, r, applications)
+		if granted = append(granted, names...); err != nil {
 			return err
 		}
-		names, err := c.access().turnOn(ctx, ApplicationNames(applications))
-		granted = append(granted, names...)
-		return err
+		if r.ownerOff {
+			if err := c.access().removeRole(ctx, offRole); err != nil {
+				return err
+			}
+		}
+		return c.access().turnOn(ctx)
 	})
 	if err != nil {
 		return nil, problem.TryAgain.Remedy().For(fmt.Errorf("cannot enable access control: %w", err))
@@ -86,32 +90,65 @@ func (c *Client) EnsureAccess(ctx context.Context, applications []Application) (
 	return granted, nil
 }
 
-// addMissingUsers creates the users that a cluster lacks if it was recovered from a snapshot that is older than their
+// migrate also creates the users that data of 0.5.0 lacks if it was recovered from a snapshot that is older than their
 // certificates. It does that only if access control has never been on, because only then did those certificates work.
-func (c *Client) addMissingUsers(ctx context.Context, applications []Application) error {
-	list, err := c.c.UserList(ctx)
-	if err != nil || slices.Contains(list.Users, RootUser) {
-		return err
-	}
-	for _, app := range applications {
-		if slices.Contains(list.Users, app.Name) {
-			continue
+func (c *Client) migrate(ctx context.Context, r accessRecords, applications []Application) (granted []string, err error) {
+	if !r.migrated() && !r.hasRoot {
+		for _, app := range applications {
+			if err := c.addUser(ctx, app.Name, app.Password); err != nil && !errors.Is(err, rpctypes.ErrUserAlreadyExist) {
+				return nil, err
+			}
 		}
-		if err := c.addUser(ctx, app.Name, app.Password); err != nil {
+	}
+	return c.access().migrate(ctx, r, ApplicationNames(applications))
+}
+
+// DisableAccess turns etcd's access control off until it is enabled, by [Client.EnableAccess] or with etcdctl. Users and
+// roles stay. Data of 0.5.0 is migrated now, so that a role which the owner takes away later does not come back.
+func (c *Client) DisableAccess(ctx context.Context, applications []Application) (granted []string, err error) {
+	if err := c.converge(ctx, passwordCalls*c.timeout, func(ctx context.Context) error {
+		r, err := c.access().read(ctx)
+		if err != nil {
 			return err
 		}
+		names, err := c.migrate(ctx, r, applications)
+		if granted = append(granted, names...); err != nil {
+			return err
+		}
+		return c.access().turnOff(ctx, ApplicationNames(applications))
+	}); err != nil {
+		return nil, fmt.Errorf("cannot disable access control: %w", err)
+	}
+	return granted, nil
+}
+
+// FollowAccess brings Muster's records in line with etcd's own switch, which it does not change. If the owner has
+// enabled access control with etcdctl after turning it off, FollowAccess calls chosen before it removes the evidence.
+func (c *Client) FollowAccess(ctx context.Context, chosen func() error) error {
+	if err := c.converge(ctx, accessCalls*c.timeout, func(ctx context.Context) error {
+		r, err := c.access().read(ctx)
+		if err != nil || !r.lagging() {
+			return err
+		}
+		if r.enabled && r.ownerOff {
+			if err := chosen(); err != nil {
+				return err
+			}
+		}
+		return c.access().follow(ctx, r)
+	}); err != nil {
+		return fmt.Errorf("cannot record the state of access control: %w", err)
 	}
 	return nil
 }
 
-// DisableAccess turns etcd's access control off until [Client.EnableAccess]. Users and roles stay.
-func (c *Client) DisableAccess(ctx context.Context, applications []Application) error {
-	if err := c.converge(ctx, accessCalls*c.timeout, func(ctx context.Context) error {
-		return c.access().turnOff(ctx, ApplicationNames(applications))
-	}); err != nil {
-		return fmt.Errorf("cannot disable access control: %w", err)
+// UsersMigrated reports whether a user without a role will never be given keys.
+func (c *Client) UsersMigrated(ctx context.Context) (bool, error) {
+	r, err := retried(ctx, c, 3*c.timeout, c.access().read)
+	if err != nil {
+		return false, fmt.Errorf("cannot read the state of access control: %w", err)
 	}
-	return nil
+	return r.migrated(), nil
 }
 
 // DenyAllKeys records that a user without any role is meant to have no keys. It leaves other users as they are.

@@ -55,7 +55,7 @@ func TestChangesOfAccessOutlastARestart(t *testing.T) {
 	mustHave("a removal", broken().RemoveUser(ctx, "web"))
 	_, err := broken().EnableAccess(ctx, nil)
 	mustHave("access on", err, User{Name: RootUser, Admin: true})
-	if err := broken().DisableAccess(ctx, nil); err != nil {
+	if _, err := broken().DisableAccess(ctx, nil); err != nil {
 		t.Error(err)
 	}
 	if state, err := broken().Access(ctx); state != AccessOff || err != nil {

@@ -69,7 +69,7 @@ func TestUsers(t *testing.T) {
 	if _, err := admin.EnableAccess(t.Context(), nil); err != nil {
 		t.Errorf("switched on again: %v", err)
 	}
-	if err := admin.DisableAccess(t.Context(), nil); err != nil {
+	if _, err := admin.DisableAccess(t.Context(), nil); err != nil {
 		t.Error(err)
 	}
 	put(t, app, "b", "1")

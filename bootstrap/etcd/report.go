@@ -114,7 +114,7 @@ type message struct {
 	Congested bool                  `json:"congested,omitempty"`
 	Found     *jobResult            `json:"found,omitempty"`
 
-	AccessPending bool `json:"access_pending,omitempty"`
+	AccessDuty bootstrap.AccessDuty `json:"access_duty,omitzero"`
 
 	Space   bootstrap.LocalSpace `json:"space,omitzero"`
 	Alarmed bool                 `json:"alarmed,omitempty"`

@@ -1,21 +1,21 @@
 package etcd
 
 import (
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/auth"
 	"go.etcd.io/etcd/server/v3/etcdserver"
 
+	"muster/bootstrap"
 	"muster/bootstrap/etcd/internal/embedded"
 )
 
 // accessWatch tells whether etcd's access control shuts the agent out, which may then neither change the membership nor
-// move leadership, and whether it is off although it should be on. The server is asked inside this process, because the
+// move leadership, and what the agents have to do about it. The server is asked inside this process, because the
 // same question of a client is an entry in everybody's log.
 type accessWatch struct {
 	user     string // who the agent is to etcd: the common name of its certificate; "" without TLS
 	expected bool   // access control should be on, unless the owner has turned it off
 	shutOut  bool
-	pending  bool
+	duty     bootstrap.AccessDuty
 }
 
 func newAccessWatch(c Config) accessWatch {
@@ -26,19 +26,20 @@ func newAccessWatch(c Config) accessWatch {
 }
 
 func (a *accessWatch) poll(s *etcdserver.EtcdServer, r *reporter) {
-	var shutOut, pending bool
+	var shutOut bool
+	var duty bootstrap.AccessDuty
 	if !embedded.Attached(s, func() {
-		if s.AuthStore().IsAuthEnabled() {
-			shutOut = s.AuthStore().IsAdminPermitted(&auth.AuthInfo{Username: a.user}) != nil
-		} else if a.expected {
-			_, err := s.AuthStore().RoleGet(&pb.AuthRoleGetRequest{Role: offRole})
-			pending = err != nil
+		shutOut = s.AuthStore().IsAdminPermitted(&auth.AuthInfo{Username: a.user}) != nil
+		if a.expected {
+			records := storedAccess(s.AuthStore())
+			duty = bootstrap.AccessDuty{Pending: records.pending(), Migrated: records.pending() && records.migrated(),
+				Lagging: records.lagging()}
 		}
 	}) {
 		return
 	}
-	if shutOut != a.shutOut || pending != a.pending {
-		a.shutOut, a.pending = shutOut, pending
-		r.send(message{Event: EventAccess, ShutOut: shutOut, AccessPending: pending})
+	if shutOut != a.shutOut || duty != a.duty {
+		a.shutOut, a.duty = shutOut, duty
+		r.send(message{Event: EventAccess, ShutOut: shutOut, AccessDuty: duty})
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3client"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"muster/bootstrap/etcd/internal/embedded"
@@ -34,23 +35,20 @@ type AccessSetup struct {
 
 // accessFacts is what a server's data and configuration say about access control.
 type accessFacts struct {
-	tls      bool // this server has it
-	allTLS   bool // so have all members
-	alone    bool // the cluster has one member
-	unused   bool // the cluster has never had a key, or a user besides root
-	enabled  bool
-	byMuster bool // onRole exists
-	ownerOff bool // offRole exists
+	accessRecords
+	tls    bool // this server has it
+	allTLS bool // so have all members
+	alone  bool // the cluster has one member
+	unused bool // the cluster has never had a key, or a user besides root
 }
-
-// pending reports whether access control is off although it should be on.
-func (f accessFacts) pending() bool { return f.tls && !f.enabled && !f.ownerOff }
 
 // accessStep is a change that a server makes before it serves clients.
 type accessStep int
 
 const (
 	accessSettled accessStep = iota
+	accessMigrate
+	accessFollow
 	accessTurnOn
 	accessTurnOff
 	accessForgetOff
@@ -58,18 +56,36 @@ const (
 	accessRemoveRevoked
 )
 
-// nextAccessStep returns what remains to be done. A cluster that applications may already use is left to the leader's
-// agent, which waits until all members have been upgraded.
+// nextAccessStep returns what remains to be done.
 func nextAccessStep(setup AccessSetup, f accessFacts) accessStep {
+	step := accessChange(setup, f)
+	// No certificate works without TLS, so none needs keys in order to keep working. If access control has been on before,
+	// 0.6.0 may have suspended it, which leaves no other trace.
+	suspended := !f.tls && !f.enabled && f.hasRoot
+	if !f.recorded && (step != accessSettled || suspended) {
+		return accessMigrate
+	}
+	return step
+}
+
+// accessChange returns the next step in migrated data. A cluster that applications may already use is left to the
+// agents.
+func accessChange(setup AccessSetup, f accessFacts) accessStep {
+	// The owner has run `etcdctl auth enable` after `agent access off`, and no agent has noticed yet.
+	reenabled := f.enabled && f.ownerOff
 	switch {
-	case setup.Recovering && setup.Off && (f.enabled || !f.ownerOff):
+	case reenabled && f.tls:
+		return accessSettled // the agents need to see this, because they remember the earlier choice
+	case reenabled:
+		return accessFollow
+	case setup.Recovering && setup.Off && !f.ownerOff:
 		return accessTurnOff
 	case setup.Recovering && !setup.Off && f.ownerOff:
 		return accessForgetOff
-	case !f.tls && f.byMuster:
-		// Without TLS only a password would get anyone in, and nobody has root's.
+	case !f.tls && f.markedOn:
+		// Without TLS only a password would get anyone in, and nobody may have root's.
 		return accessSuspend
-	case !f.pending() || !f.allTLS:
+	case !f.tls || !f.allTLS || !f.pending():
 		return accessSettled
 	case setup.Recovering, f.unused, f.alone && len(setup.Applications) == 0:
 		return accessTurnOn
@@ -86,26 +102,31 @@ func readAccess(s *etcdserver.EtcdServer, tls bool) (accessFacts, bool) {
 		f.allTLS = f.allTLS && strings.HasPrefix(m.PeerURL, "https://")
 	}
 	var users *pb.AuthUserListResponse
-	var roles *pb.AuthRoleListResponse
 	var err error
 	if !embedded.Attached(s, func() {
-		var rolesErr error
-		// The switch is read first, because the owner's choice is recorded before access control goes off.
-		f.enabled = s.AuthStore().IsAuthEnabled()
+		f.accessRecords = storedAccess(s.AuthStore())
 		users, err = s.AuthStore().UserList(&pb.AuthUserListRequest{})
-		roles, rolesErr = s.AuthStore().RoleList(&pb.AuthRoleListRequest{})
-		err = errors.Join(err, rolesErr)
 	}) || err != nil {
 		return accessFacts{}, false
 	}
 	f.unused = s.KV().Rev() == 1 && !slices.ContainsFunc(users.Users, func(name string) bool { return name != RootUser })
-	f.byMuster = slices.Contains(roles.Roles, onRole)
-	f.ownerOff = slices.Contains(roles.Roles, offRole)
 	return f, true
 }
 
+// storedAccess returns the records as this member has applied them. It reads them in the order of [accessControl.read].
+func storedAccess(store auth.AuthStore) accessRecords {
+	has := func(role string) bool {
+		_, err := store.RoleGet(&pb.AuthRoleGetRequest{Role: role})
+		return err == nil
+	}
+	enabled := store.IsAuthEnabled()
+	_, err := store.UserGet(&pb.AuthUserGetRequest{Name: RootUser})
+	return accessRecords{enabled: enabled, hasRoot: err == nil, markedOn: has(onRole), ownerOff: has(offRole),
+		recorded: has(migratedRole)}
+}
+
 // accessGate makes all calls wait until access control is settled, so that no certificate gets more than its role even
-// for a moment.
+// for a moment. It also protects the record of the migration.
 type accessGate struct{ open chan struct{} }
 
 func newAccessGate() accessGate { return accessGate{open: make(chan struct{})} }
@@ -116,6 +137,10 @@ func (g accessGate) options() []grpc.ServerOption {
 			next grpc.UnaryHandler) (any, error) {
 			if err := g.wait(ctx); err != nil {
 				return nil, err
+			}
+			if r, ok := request.(*pb.AuthRoleDeleteRequest); ok && r.Role == migratedRole {
+				return nil, status.Error(codes.FailedPrecondition, "muster: the role "+migratedRole+" cannot be deleted. "+
+					"It has no permissions, and keeps applications without a role from getting all keys")
 			}
 			return next(ctx, request)
 		}),
@@ -160,7 +185,7 @@ func (g accessGate) settle(ctx context.Context, c Config, s *etcdserver.EtcdServ
 		if step == accessSettled {
 			break
 		}
-		err := takeAccessStep(ctx, s, step, *c.Access)
+		err := takeAccessStep(ctx, s, step, *c.Access, facts)
 		if removed = removed || err == nil; err != nil && !enabledMeanwhile(err) {
 			lg.Warn("could not set up access control, so clients are not served yet. Will retry", zap.Error(err))
 			time.Sleep(retryPause)
@@ -176,7 +201,8 @@ func enabledMeanwhile(err error) bool {
 }
 
 // takeAccessStep uses etcd's client for embedding programs, whose requests pass through raft like any other.
-func takeAccessStep(ctx context.Context, s *etcdserver.EtcdServer, step accessStep, setup AccessSetup) error {
+func takeAccessStep(ctx context.Context, s *etcdserver.EtcdServer, step accessStep, setup AccessSetup,
+	f accessFacts) error {
 	client := v3client.New(s)
 	defer client.Close()
 	access, applications := accessControl{client.Auth}, setup.Applications
@@ -189,6 +215,14 @@ func takeAccessStep(ctx context.Context, s *etcdserver.EtcdServer, step accessSt
 			err = errors.Join(err, access.removeUser(ctx, name))
 		}
 		return err
+	case accessMigrate:
+		if !f.tls && f.hasRoot {
+			return access.recordMigration(ctx, f.accessRecords)
+		}
+		_, err := access.migrate(ctx, f.accessRecords, applications)
+		return err
+	case accessFollow:
+		return access.follow(ctx, f.accessRecords)
 	case accessTurnOff:
 		return access.turnOff(ctx, applications)
 	case accessForgetOff:
@@ -196,6 +230,5 @@ func takeAccessStep(ctx context.Context, s *etcdserver.EtcdServer, step accessSt
 	case accessSuspend:
 		return access.suspend(ctx, applications)
 	}
-	_, err := access.turnOn(ctx, applications)
-	return err
+	return access.turnOn(ctx)
 }

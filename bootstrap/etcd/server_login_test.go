@@ -166,7 +166,7 @@ func TestLoginLastsInAnOpenStream(t *testing.T) {
 	watches, err := pb.NewWatchClient(g.conns[0]).Watch(g.with(g.logIn(0, "secret")))
 	g.must(err)
 	g.must(addWatch(watches))
-	g.must(g.admin.DisableAccess(soon(t), nil))
+	g.must(failure(g.admin.DisableAccess(soon(t), nil)))
 	g.must(addWatch(watches))
 	g.must(failure(g.admin.EnableAccess(soon(t), nil)))
 	g.must(addWatch(watches))
@@ -248,7 +248,7 @@ func TestLoginIsRenewedOnce(t *testing.T) {
 	stale := g.with(g.logIn(0, "secret"))
 	g.must(g.admin.SetUser(soon(t), "web", "another", nil))
 	valid := g.with(g.logIn(0, "another"))
-	g.must(g.admin.DisableAccess(soon(t), nil))
+	g.must(failure(g.admin.DisableAccess(soon(t), nil)))
 	g.must(failure(g.admin.EnableAccess(soon(t), nil)))
 	entries := func() uint64 {
 		s, err := g.admin.c.Status(soon(t), g.configs[0].ClientURL)

@@ -13,6 +13,12 @@ var (
 	AccessPeersWithoutTLS = cause("access/peers-no-tls", "without TLS (etcd.tls: false) an agent cannot authenticate "+
 		"to etcd\n[there] on {BOARDS}, run `agent join --profile FILE` with a profile that enables TLS. Writes may "+
 		"be interrupted while you do this")
+	AccessPending = warning(Kind{ID: "access/pending", Grade: Weak, Scope: OfCluster,
+		Brief:   "access control is off",
+		Meaning: "etcd's access control has been off for a minute, although you have not turned it off",
+		Remedy: "check with `agent status` that every member is online and upgraded, which data of 0.5.0 waits " +
+			"for\n[if] if every application's role covers its keys, you can turn access control on now with `agent " +
+			"access on`"})
 
 	Roles = check(Kind{ID: "roles", Grade: Weak,
 		Meaning: "applications that have the etcd role root, and certificates whose etcd user is missing"})

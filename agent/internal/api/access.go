@@ -98,10 +98,11 @@ func (s *Server) enableAccess(ctx context.Context, v *View, c *etcd.Client) (con
 }
 
 func (s *Server) disableAccess(ctx context.Context, v *View, c *etcd.Client) (control.Switched, error) {
-	if err := c.DisableAccess(ctx, v.Issuer.Applications()); err != nil {
+	granted, err := c.DisableAccess(ctx, v.Issuer.Applications())
+	if err != nil {
 		return control.Switched{}, err
 	}
-	return control.Switched{}, s.rememberAccess(ctx, v, true)
+	return control.Switched{AllKeys: granted}, s.rememberAccess(ctx, v, true)
 }
 
 // rememberAccess stores the owner's choice, and sends it to the online boards. Any other board gets it with its next

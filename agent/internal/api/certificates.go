@@ -119,8 +119,10 @@ func (v *View) setUser(ctx context.Context, c *etcd.Client, app control.Applicat
 		return rights, nil
 	}
 	if !rights.Controlled && slices.Contains(etcd.ApplicationNames(v.Issuer.Applications()), app.Name) {
-		// This renews a certificate that works without a role, and that must not cost the application its keys.
-		return rights, nil
+		// Before the migration this renews a certificate of 0.5.0, and that must not cost the application its keys.
+		if migrated, err := c.UsersMigrated(ctx); err != nil || !migrated {
+			return rights, err
+		}
 	}
 	rights.NoKeys = true
 	return rights, c.DenyAllKeys(ctx, app.Name)

@@ -59,15 +59,15 @@ type Etcd struct {
 
 // childState is the state that the current child has reported. It is cleared when that child exits.
 type childState struct {
-	progress      []bootstrap.Progress  // replication progress of the members; only a leader has it
-	position      bootstrap.LogPosition // last applied log entry
-	catchUp       bootstrap.CatchUp
-	waits         bool // a thread waits for the disk
-	congested     bool // it leads over a link that is too slow for the log
-	shutOut       bool // access control denies the agent all changes
-	accessPending bool
-	space         bootstrap.LocalSpace
-	load          bootstrap.Load
+	progress   []bootstrap.Progress  // replication progress of the members; only a leader has it
+	position   bootstrap.LogPosition // last applied log entry
+	catchUp    bootstrap.CatchUp
+	waits      bool // a thread waits for the disk
+	congested  bool // it leads over a link that is too slow for the log
+	shutOut    bool // access control denies the agent all changes
+	accessDuty bootstrap.AccessDuty
+	space      bootstrap.LocalSpace
+	load       bootstrap.Load
 }
 
 // Report is one event in the life of the child, for [Etcd.Handle].
@@ -216,7 +216,7 @@ func (e *Etcd) Handle(now time.Time, r Report) (started, ended bool) {
 		e.reported.waits = r.Event.Waits
 	case r.Event.Kind == etcd.EventAccess:
 		e.reported.shutOut = r.Event.ShutOut
-		e.reported.accessPending = r.Event.AccessPending
+		e.reported.accessDuty = r.Event.AccessDuty
 	case r.Event.Kind == etcd.EventCongestion:
 		e.reported.congested = r.Event.Congested
 	case r.Event.Kind == etcd.EventSpace:
@@ -292,7 +292,7 @@ func (e *Etcd) Facts(now time.Time) bootstrap.Etcd {
 	f.OutOfMemory, f.Congested = e.outOfMemory, e.reported.congested
 	f.Progress, f.CatchUp, f.Load = e.reported.progress, e.reported.catchUp, e.reported.load
 	f.ShutOut = e.reported.shutOut && e.proc == bootstrap.ProcRunning
-	f.AccessPending = e.reported.accessPending
+	f.AccessDuty = e.reported.accessDuty
 	if f.Proc == bootstrap.ProcBackoff && !now.Before(e.retryAt) {
 		f.Proc = bootstrap.ProcStopped
 	}

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
+	"muster/integration/scenarios/internal/diagnosis"
 	"muster/integration/workload"
 	"muster/internal/testbuild"
 	"muster/internal/testtier"
@@ -77,4 +79,56 @@ func TestUpgrade_TurnsAccessControlOn(t *testing.T) {
 	})
 	f.AwaitAnswer(b, "access list", 0, "Access control is on")
 	mustBeDenied("web", web)
+}
+
+// A voter of 0.5.0 dies before the upgrade, so the migration waits for it.
+func TestUpgrade_WarnsWhileAccessControlIsPending(t *testing.T) {
+	testtier.Long(t)
+	f, upgrade, _ := fleet.NewBetween(t, testbuild.Oldest(t), 3)
+	f.Join(f.NewProfile("--cluster", "lab", "--boards", "3"), f.Boards()...)
+	c := f.AwaitRoles("founded by 0.5.0", f.Boards(), outside.Settled(3, 0))
+	b, living := c.Leader, fleet.Without(f.Boards(), c.Followers[0])
+	f.Must(b, "agent", "cert", "issue", "tool", "--out", "/tmp/tool")
+	c.Followers[0].PowerCut()
+	upgrade()
+	for _, each := range living {
+		f.StopAgent(each)
+		f.Start(each)
+	}
+	f.AwaitAnswer(b, "access list", 0, "turns on once all members have been upgraded")
+	f.Throughout("a short delay is no fault", 20*time.Second, f.Pick(b.Index), diagnosis.Lacks("access/pending"))
+	f.Await("both warn", living, outside.Reports("access/pending"), outside.Advises("agent access on"))
+	f.Must(b, "agent", "access", "on")
+	f.AwaitAnswer(b, "access list", 0, "Access control is on", "tool * *")
+	f.Await("the warning ends", living, diagnosis.Lacks("access/pending"))
+}
+
+// 0.6.0 did not record its migration, and ignored `etcdctl auth enable`. Its boards still run beside the upgraded one.
+func TestUpgrade_GrantsNothingInAClusterOfTheLastRelease(t *testing.T) {
+	testtier.Long(t)
+	f, upgrade, _ := fleet.NewBetween(t, testbuild.Release(t, "4e58479", "0.6.0"), 3)
+	f.Join(f.NewProfile("--cluster", "lab", "--boards", "3"), f.Boards()...)
+	c := f.AwaitRoles("founded by 0.6.0", f.Boards(), outside.Settled(3, 0))
+	old, b := c.Leader, c.Followers[0]
+	f.Must(old, "agent", "cert", "issue", "web", "--role", "app/:rw", "--out", "/tmp/web")
+	f.Must(old, "agent", "access", "off")
+	f.Etcdctl(old, "user", "revoke-role", "web", "web")
+	f.Must(old, "agent", "snapshot", "save", "/tmp/off.db")
+	f.Etcdctl(old, "auth", "enable")
+	restart := func(on ...*boards.Board) {
+		for _, each := range on {
+			f.Must(each, "agent", "service", "restart")
+			f.Await("one more is upgraded", f.Boards(), outside.Settled(3, 0))
+		}
+	}
+	upgrade()
+	restart(b)
+	f.AwaitAnswer(old, "etcdctl role list", 0, "muster:migrated", "muster:access-on")
+	f.AwaitAnswer(old, "access list -o json", 0, `"off": false`)
+
+	restart(old, c.Followers[1])
+	f.Etcdctl(b, "auth", "disable")
+	f.AwaitAnswer(b, "access list", 0, "Access control is on", "web - -")
+	f.Must(old, "agent", "recover", "--yes", "--replace", "--from", "/tmp/off.db")
+	f.AwaitAnswer(old, "access list", 0, "Access control is on", "web - -")
 }

@@ -2,6 +2,8 @@ package secrets
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -46,6 +48,19 @@ func TestAccessControl_RolesHoldByDefault(t *testing.T) {
 	mustBeDenied(t, b, "web", `get --prefix ""`, `del --prefix ""`, "user grant-role web root",
 		fmt.Sprintf("member remove %x", f.Members(b).IDOf(c.Followers[0])),
 		"auth disable", "snapshot save /tmp/stolen.db")
+	// The owner learns whose role is too small, and the reader of a bug report does not.
+	f.Eventually("a member logs the application", func(ctx context.Context) error {
+		for _, voter := range c.Voters {
+			if out, _, _ := voter.Run(ctx, "logs", "-o", "json"); strings.Contains(out, `"application":"web"`) {
+				return nil
+			}
+		}
+		return errors.New("none has")
+	})
+	report := f.Must(b, "sh", "-c", "agent report - | tar -xzO")
+	if !strings.Contains(report, "denied-call") || strings.Contains(report, `"application":"web"`) {
+		t.Error("the bug report lacks the denied requests, or names their application")
+	}
 
 	mustSay(t, f.Must(b, "agent", "cert", "issue", "tool", "--out", "/tmp/tool"), "no keys", "--role '*:rw'")
 	mustBeDenied(t, b, "tool", "get app/k")
@@ -59,10 +74,93 @@ func TestAccessControl_RolesHoldByDefault(t *testing.T) {
 	f.Must(b, "sh", "-c", takeAway)
 	mustBeDenied(t, b, "web", "get any")
 
-	// Only `agent access off` keeps it off.
+	// Only `agent access off` keeps it off, and a role that was taken away does not come back.
+	f.Etcdctl(b, "user", "revoke-role", "web", "web")
 	f.Etcdctl(b, "auth", "disable")
-	f.AwaitAnswer(b, "access list", 0, "Access control is on")
-	mustBeDenied(t, b, "web", "get any")
+	awaitAccessOn(f, b)
+	mustBeDenied(t, b, "web", "get any", "get app/k")
+}
+
+// awaitAccessOn waits until access control is on, and the board does not remember a choice against it.
+func awaitAccessOn(f *fleet.Fleet, b *boards.Board) {
+	f.Eventually("access control is on", func(ctx context.Context) error {
+		out, why, _ := b.Run(ctx, "access", "list", "-o", "json")
+		var state struct {
+			On     bool
+			Choice struct{ Off bool }
+		}
+		if err := json.Unmarshal([]byte(out), &state); err != nil || !state.On || state.Choice.Off {
+			return fmt.Errorf("%+v, %v: %s", state, err, why)
+		}
+		return nil
+	})
+}
+
+// After their restart, the other two agents know nothing about the dead voter's version.
+func TestAccessControl_ReturnsWhileAVoterIsDead(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	b, living := c.Leader, fleet.Without(f.Boards(), c.Followers[0])
+	c.Followers[0].PowerCut()
+	for _, each := range living {
+		f.StopAgent(each)
+	}
+	for _, each := range living {
+		f.Start(each)
+	}
+	awaitAccessOn(f, b)
+	f.Etcdctl(b, "auth", "disable")
+	awaitAccessOn(f, b)
+}
+
+func TestAccessControl_EnablingItWithEtcdctlIsAChoice(t *testing.T) {
+	f := fleet.New(t, 1)
+	b := f.Board(1)
+	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	f.Must(b, "agent", "cert", "issue", "web", "--role", "app/:rw", "--out", "/tmp/web")
+	f.Must(b, "agent", "access", "off")
+	f.Must(b, "agent", "snapshot", "save", "/tmp/off.db")
+	f.Etcdctl(b, "auth", "enable")
+	awaitAccessOn(f, b)
+	f.Must(b, "agent", "recover", "--yes", "--replace", "--from", "/tmp/off.db")
+	mustBeDenied(t, b, "web", "get other")
+
+	// This time the agent stops before it has noticed.
+	f.Must(b, "agent", "access", "off")
+	f.Etcdctl(b, "auth", "enable")
+	f.StopAgent(b)
+	p.NoTLS = true
+	f.Join(p.YAML(), b)
+	f.Await("it runs without TLS", f.Boards(), outside.Settled(1, 0))
+	f.Etcdctl(b, "put", "open", "yes")
+
+	f.StopAgent(b)
+	p.NoTLS = false
+	f.Join(p.YAML(), b)
+	awaitAccessOn(f, b)
+	mustBeDenied(t, b, "web", "get other")
+}
+
+func TestCertificate_ChangingTheRoleKeepsTheGateway(t *testing.T) {
+	f := fleet.New(t, 1)
+	b := f.Board(1)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	const dir = "/var/lib/muster-certs/db/"
+	files := func() string { return f.Must(b, "cat", dir+"cert.pem", dir+"env") }
+	f.Must(b, "agent", "cert", "issue", "db", "--gateway", "--role", "db/:r", "--for", "nobody")
+	before := files()
+	f.Must(b, "agent", "cert", "issue", "db", "--role", "db/:rw", "--for", "nobody")
+	if files() != before {
+		t.Fatal("the new role has replaced the certificate or its login")
+	}
+	f.Must(b, "sh", "-ac", ". "+dir+"env && agent etcdctl --command-timeout=30s "+fleet.SlowLogin+" put db/a 1")
+
+	f.Must(b, "agent", "cert", "issue", "db", "--gateway=false", "--for", "nobody")
+	if strings.Contains(files(), "ETCDCTL_USER") {
+		t.Error("--gateway=false has kept the login")
+	}
+	f.Must(b, "sh", "-ac", ". "+dir+"env && agent etcdctl --command-timeout=30s put db/a 2")
 }
 
 func TestAccessControl_OffOutlastsLeadersAndRecoveries(t *testing.T) {

@@ -46,13 +46,18 @@ it on all boards at once.`,
 				return err
 			}
 			fmt.Fprintln(g.Stdout, "Access control is on.")
-			if len(out.AllKeys) > 0 {
-				fmt.Fprintln(g.Stdout, "These applications had worked without a role, and were given one for all "+
-					"keys: "+quote.Text(strings.Join(out.AllKeys, ", ")))
-			}
+			g.printMigrated(out)
 			g.warnOfMissingRoles(cmd.Context())
 			return nil
 		},
+	}
+}
+
+// printMigrated names the applications that the migration from 0.5.0 has given a role.
+func (g *Group) printMigrated(out control.Switched) {
+	if len(out.AllKeys) > 0 {
+		fmt.Fprintln(g.Stdout, "These applications had worked without a role, and were given one for all keys: "+
+			quote.Text(strings.Join(out.AllKeys, ", ")))
 	}
 }
 
@@ -94,13 +99,15 @@ func (g *Group) accessOffCommand() *cobra.Command {
 		Short: "Turn access control off, but keep the users and roles",
 		Long: `Lets every certificate of the fleet do everything in etcd, including removing
 members. The boards remember this choice, also through a recovery, until you run
-"agent access on".`,
+"agent access on" or "etcdctl auth enable".`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if _, err := g.Client().SwitchAccess(cmd.Context(), false); err != nil {
+			out, err := g.Client().SwitchAccess(cmd.Context(), false)
+			if err != nil {
 				return err
 			}
 			fmt.Fprintln(g.Stdout, offText)
+			g.printMigrated(out)
 			return nil
 		},
 	}
