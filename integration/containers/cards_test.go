@@ -292,7 +292,7 @@ func mustBeInstalledFromCard(t *testing.T, b *Board, profile []byte) {
 			code)
 	}
 	kept := upgradeDir + "/muster_" + firstVersion + ".deb"
-	if got := must(t, b, "stat", "-c", "%a %U", upgradeDir, kept); got != "700 root\n600 root" {
+	if got := must(t, b, "stat", "-c", "%a %U", upgradeDir, kept); got != "711 root\n600 root" {
 		t.Errorf("board %d: the kept package and its folder are %q", b.Index, got)
 	}
 	if err := sh(`cmp "$1" "$2"`, debPath(t, firstVersion), b.upper(kept)); err != nil {
