@@ -10,6 +10,22 @@ import (
 // writable reports whether no fault is known that keeps the state directory from being written.
 func (d Disk) writable() bool { return !d.Hangs && d.Unwritable == FaultNone }
 
+// WriteFault returns a predicate for "the disk", such as "is full", if it is known to take no writes. Otherwise it
+// returns "".
+func (d Disk) WriteFault() (fault string) {
+	switch {
+	case d.Hangs:
+		return "is not responding"
+	case d.Volume.ReadOnly, d.Unwritable == FaultReadOnly, d.Unwritable == FaultIO:
+		return "is read-only or failing"
+	case d.Volume.Full:
+		fault, _ = d.Volume.Lacks.explained()
+	case d.Unwritable == FaultFull:
+		fault, _ = d.Shortage.explained()
+	}
+	return fault
+}
+
 // onBadDisk replaces a decision while the disk takes no writes. A member that runs on a full disk goes on for as long
 // as its preallocated files last, and one that has to be stopped is stopped.
 func onBadDisk(s State, a Action) Action {

@@ -55,3 +55,14 @@ var (
 	ActionNeedsService = cause("action/no-service", "log in to the board, and use the system's own command")
 	ActionRootSilent   = cause("action/root-silent", "run `systemctl status muster-action.path muster-action` to see why")
 )
+
+// Why a board whose disk takes no writes refuses a command.
+var (
+	DiskStopsCommand = cause("disk/stops-command", "[space] free up space on that disk, or replace the SD card while the "+
+		"other boards have a quorum without it\n[or if here] if the disk is read-only or has filled up with temporary "+
+		"files, `agent reboot` may be enough")
+	DiskStopsReboot = cause("disk/stops-reboot", "[space] free up space on that disk, or repair it\n[or power] or switch "+
+		"on or add other boards, and run the command again once there are three healthy voters")
+	DiskStopsRollout = cause("disk/stops-rollout", "[space] free up space on that board's disk, or repair it\n[or if "+
+		"chosen] or, to reboot that board or any other one alone, run `agent reboot` for it")
+)

@@ -83,6 +83,7 @@ type Candidate struct {
 	Name   string
 	Keys   string // its owner_keys, as the profile prints them
 	Room   *int64 // free bytes; nil: unknown
+	Disk   string // why its disk takes no writes, as in "is full"; "": no fault is known
 	Starts bool   // the request is started here, so it stores all packages
 }
 
@@ -139,8 +140,15 @@ func (o Request) objection(key string, c Candidate) problem.Problem {
 	case c.Room != nil && *c.Room < need:
 		return problem.SignedNeedsRoom.Refuses(fmt.Sprintf(
 			"not enough disk space: the upgrade needs %d MiB, but only %d MiB is free", need>>20+1, *c.Room>>20))
+	case c.Disk != "" && (d != Duty{} || c.Starts):
+		return DiskRefusal(c.Disk)
 	}
 	return problem.Problem{}
+}
+
+// DiskRefusal describes a disk that takes no writes. Without root's record, a signed reboot would repeat at every boot.
+func DiskRefusal(fault string) problem.Problem {
+	return problem.DiskStopsRollout.Refuses("its disk " + fault + ", so it cannot record the rollout")
 }
 
 // SerialRefusal describes a serial number that does not rise.

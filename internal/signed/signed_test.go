@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/signed"
 	"muster/internal/signed/signedtest"
@@ -108,5 +109,11 @@ func TestDutiesAndObjections(t *testing.T) {
 	if len(lines) != 2 || !strings.HasPrefix(lines[0].Fault, "a, c: the key") ||
 		!strings.HasPrefix(lines[1].Fault, "b: not enough disk") {
 		t.Errorf("%+v", lines)
+	}
+	for _, request := range []signed.Request{up, signedtest.Reboot(5)} {
+		lines := request.Objections("K", []signed.Candidate{{Board: board, Keys: `["K"]`, Disk: "is read-only"}})
+		if len(lines) != 1 || lines[0].Remedy.Cause != problem.DiskStopsRollout.Code {
+			t.Errorf("%s on a read-only disk: %+v", request.Kind, lines)
+		}
 	}
 }

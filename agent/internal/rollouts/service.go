@@ -167,7 +167,7 @@ func (s *Service) observe() {
 }
 
 // store writes the record, and reports success. The journal takes effect even if the write fails, because other boards
-// have copies and wait for this one to agree. So does going back.
+// have copies and wait for this one to agree. So do going back, and a reboot of this board alone.
 func (s *Service) store(r rollout.Record) bool {
 	before := s.facts.Record
 	if r.Equal(before) && s.unsaved == "" {
@@ -178,13 +178,16 @@ func (s *Service) store(r rollout.Record) bool {
 			s.config.Log.Error().Err(err).Msg("cannot write rollout.json. This board cannot take part in rollouts " +
 				"until the file is writable. Check whether the disk is full or read-only")
 		}
-		s.unsaved, s.facts.Record.Journal = err.Error(), r.Journal
+		s.unsaved, s.facts.Unsaved, s.facts.Record.Journal = err.Error(), true, r.Journal
 		if r.Trial.Phase == rollout.Back {
 			s.facts.Record.Trial = r.Trial
+		} else if r.Trial != before.Trial && decision.GoesOnUnsaved(cmp.Or(r.Trial, before.Trial)) {
+			s.facts.Record.Trial, s.facts.Record.Last = r.Trial, r.Last
+			s.Changed.Send()
 		}
 		return false
 	}
-	s.facts.Record, s.unsaved = r, ""
+	s.facts.Record, s.facts.Unsaved, s.unsaved = r, false, ""
 	if r.Last != before.Last && r.Last.Result != rollout.ResultWithdrawn {
 		text := r.Last.Change.String() + " failed on this board"
 		if r.Last.Result == rollout.ResultPassed {
@@ -207,6 +210,8 @@ func (s *Service) logStep() {
 	case !d.Step.Holds() || t.Phase == rollout.Releasing:
 	case d.Step == rollout.StepChanging && t.Host != "":
 		s.log(string(d.Step), t.Change.String()+": starting on this board, in a batch of standbys")
+	case d.Step == rollout.StepChanging && s.facts.Unsaved:
+		s.log(string(d.Step), t.Change.String()+": starting on this board, whose disk takes no writes")
 	case d.Step == rollout.StepChanging:
 		s.log(string(d.Step), t.Change.String()+": starting on this board, which now holds the rollout lock")
 	case d.Step == rollout.StepChecking && t.Phase != rollout.Hosting:

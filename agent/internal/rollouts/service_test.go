@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/peer"
+	"muster/agent/internal/rollouts/decision"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/internal/rollout"
@@ -110,5 +111,49 @@ func TestSettingsOfSnapshots(t *testing.T) {
 	old := rollout.Journal{}.WithEdition("voters: 1\n").WithVerdict(rollout.Done).WithEdition("voters: 5\n")
 	if e := old.Merge(s.facts.Record.Journal).Finished(); e.Number != 7 || e.Text != "backup.to: \"/mnt\"\n" {
 		t.Errorf("a board with older revisions runs %+v", e)
+	}
+}
+
+// TestRebootWithoutADisk plays root's part on a voter that cannot store its record.
+func TestRebootWithoutADisk(t *testing.T) {
+	for id, reboots := range map[string]bool{rollout.LocalReboot: true, rollout.SignedPrefix + "1": false} {
+		b := newTrusting(t)
+		if err := os.Mkdir(b.config.Dir.Path("rollout.json"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		var state bootstrap.State
+		state.Now, state.Self.ID, state.Disk.Member = time.Now(), "v1", "m1"
+		state.Cluster = bootstrap.Cluster{ID: "c", Members: []bootstrap.Member{{ID: "m1", Started: true}}}
+		// ask repeats a stage for a minute on the board's clock, in which nobody holds the lock.
+		ask := func(stage rollout.Stage) (reply rollout.Reply) {
+			for range 60 {
+				state.Now = state.Now.Add(time.Second)
+				state.Cluster.AsOf, b.facts.Lock.AsOf = state.Now, state.Now
+				reply, _ = b.Request(rollout.Request{Change: rollout.Change{ID: id, Kind: rollout.Reboot}, Attempt: "a",
+					Stage: stage})
+				b.asked = state.Now
+				if b.Pass(t.Context(), state, Fleet{}); b.decision.Do == decision.TakeLock {
+					t.Fatal("the board requests a lock that it would not remember")
+				}
+				b.fleet.Profile = &profiles.Profile{}
+			}
+			return reply
+		}
+		b.Pass(t.Context(), state, Fleet{})
+		b.fleet.Profile = &profiles.Profile{}
+		for _, step := range []struct {
+			stage rollout.Stage
+			want  rollout.Phase
+		}{{rollout.StageWait, rollout.Granted}, {rollout.StageBegin, rollout.Changing}, {rollout.StageLeave, rollout.Changing}} {
+			if got := ask(step.stage); (got.Phase == step.want) != reboots {
+				t.Errorf("%s, %s: %+v", id, step.stage, got)
+			}
+		}
+		if asks, claims := b.View().Restart.Why != "", b.metadata().Claimed; asks != reboots || claims != reboots {
+			t.Errorf("%s: waits for the restart lock: %v; shows a claim: %v", id, asks, claims)
+		}
+		if ask(rollout.StageWithdraw); b.View().InTrial || b.metadata().Step != rollout.StepNone {
+			t.Errorf("%s: the withdrawn reboot stays: %+v", id, b.facts.Record.Trial)
+		}
 	}
 }

@@ -124,9 +124,11 @@ func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signe
 	p := decision.Pending{Change: v.Entry().Change(), Why: "waiting for muster-upgrade.service to start the signed " +
 		"upgrade or reboot"}
 	unable := func(why error) decision.Pending { return decision.Pending{Change: p.Change, Unable: why} }
-	switch {
+	switch disk := s.facts.State.Disk.WriteFault(); {
 	case duty.Unable != nil:
 		return unable(duty.Unable), false
+	case duty.Reboot && disk != "":
+		return unable(signed.DiskRefusal(disk).Err()), false
 	case f.record.Refuses(q):
 		return unable(problem.RootRefused.Err("muster-upgrade.service reported an error: " +
 			quote.Printable(f.record.Refused.Why))), false

@@ -3,6 +3,7 @@ package rollouts
 import (
 	"testing"
 
+	"muster/internal/problem"
 	"muster/internal/signed"
 	"muster/internal/signed/signedtest"
 )
@@ -28,6 +29,19 @@ func TestARebootIsFollowedUnderANewBootID(t *testing.T) {
 		b.hear(b.owner.Sign(request))
 		if asks := b.after(0).Text != ""; asks != (c.followed < 5) || b.Following().Reboot != c.followed {
 			t.Errorf("%s: root is asked: %v; %+v", name, asks, b.Following())
+		}
+	}
+}
+
+// Root could not record the reboot, and the other boards must not wait for this one.
+func TestARebootOfAllBoardsWaitsForRoomOnTheDisk(t *testing.T) {
+	b := newTrusting(t)
+	b.hear(b.owner.Sign(signedtest.Reboot(5)))
+	for _, full := range []bool{true, false} {
+		b.facts.State.Disk.Volume.Full = full
+		asks := b.after(0).Text != ""
+		if why := b.facts.Pending.Unable; asks == full || full && problem.Of(why).Remedy.Cause != problem.DiskStopsRollout.Code {
+			t.Errorf("with a full disk: %v; root is asked: %v; %v", full, asks, why)
 		}
 	}
 }

@@ -209,18 +209,26 @@ func asking(f Facts) Decision {
 		}
 		return f.begin(t, false)
 	}
+	// After its reboot, a board that could not store its trial would not know that it has to release the lock.
+	forgets, because := f.Unsaved && GoesOnUnsaved(t), whyFull
+	if forgets {
+		because = "it cannot record the rollout lock on its disk"
+	}
 	switch d := f.wait(t.Change); {
 	case d.Why != "":
 		return d
-	case !f.full():
+	case !f.full() && !forgets:
 		return Decision{Do: TakeLock, Step: rollout.StepWaiting, Why: "requesting the rollout lock"}
 	case f.lasts(f.Timers.Next, claimNotice):
 		return f.begin(t, true)
 	}
 	// Of two boards that show a claim at once, each waits for the other, and then the queue decides.
-	return Decision{Step: rollout.StepChanging, Why: "this board is telling the others that it goes next, because " +
-		"etcd cannot grant the rollout lock while its database is full"}
+	return Decision{Step: rollout.StepChanging, Why: "this board is telling the others that it goes next, because " + because}
 }
+
+// GoesOnUnsaved reports whether the phases of a trial take effect even if the disk refuses them. That holds for a reboot
+// of this board alone, which changes nothing that would have to be undone, and may repair the disk.
+func GoesOnUnsaved(t rollout.Trial) bool { return t.Change.ID == rollout.LocalReboot }
 
 // begin starts the trial of a board that holds the rollout lock, has claimed it, or is in the holder's batch.
 func (f Facts) begin(t rollout.Trial, claimed bool) Decision {
@@ -241,11 +249,12 @@ func (f Facts) begin(t rollout.Trial, claimed bool) Decision {
 
 func granted(f Facts) Decision {
 	_, failed := f.Record.Journal.Failure(f.Record.Trial.Change)
+	needsLock := !f.Record.Trial.Claimed
 	switch stage, s := f.stage(), f.State; {
-	case failed || f.abandoned() || f.Lock.notHeldBy(f.coveringHolder(), s.Now),
+	case failed || f.abandoned() || needsLock && f.Lock.notHeldBy(f.coveringHolder(), s.Now),
 		stage != "" && stage != rollout.StageWait && stage != rollout.StageBegin:
 		return f.end(rollout.ResultWithdrawn)
-	case !f.Lock.heldBy(f.coveringHolder(), s.Now):
+	case needsLock && !f.Lock.heldBy(f.coveringHolder(), s.Now):
 		// The owner may have freed the lock while this board was away.
 		return Decision{Step: rollout.StepChanging, Why: "checking that this board still holds the rollout lock"}
 	case stage == rollout.StageBegin:
@@ -276,6 +285,9 @@ func changing(f Facts) Decision {
 func (f Facts) lockHeld() string {
 	if host := f.Record.Trial.Host; host != "" {
 		return "this board is in a batch that shares the rollout lock of " + f.names([]string{host})
+	}
+	if f.Record.Trial.Claimed {
+		return "it is this board's turn"
 	}
 	return "this board holds the rollout lock"
 }

@@ -27,7 +27,8 @@
 //
 // The lock is a lease, and etcd grants no leases while its database is full. In that state only settings may change, so
 // that the quota can be raised, and a claim in the gossip metadata replaces the lock. A claim is weaker, because an
-// agent that starts after the claiming board has died never sees it.
+// agent that starts after the claiming board has died never sees it. A board whose disk takes no writes uses a claim
+// too, for a reboot of its own. It forgets that trial with the reboot, so there is no health check.
 //
 // # Relation to the decision table
 //

@@ -14,6 +14,7 @@ import (
 type Facts struct {
 	State   *bootstrap.State // after the pass's bootstrap.Decide and State.Note
 	Record  rollout.Record
+	Unsaved bool // the disk has refused the last write of Record
 	Lock    Lock
 	Request rollout.Request // root's, while it is younger than RequestTTL; else zero
 	Watch   rollout.Request // likewise, of StageWatch
@@ -188,7 +189,7 @@ func (f Facts) lostHolder() rollout.Holder {
 	return rollout.Holder{}
 }
 
-// absentClaimant returns a board that has claimed the rollout lock on a full database and is offline, or nil.
+// absentClaimant returns a board that has claimed the rollout lock in gossip and is offline, or nil.
 func (f Facts) absentClaimant() *peer {
 	if p := f.busy(); p != nil && !p.Alive {
 		return p

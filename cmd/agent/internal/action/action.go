@@ -82,6 +82,11 @@ func Prepare(ctx context.Context, app *cli.App, key ownerkey.Options, a signed.A
 		return nil, exit.Refuse("the agent on this board does not run as a service, so it cannot have root run "+
 			string(a.Verb), problem.ActionNeedsService.Remedy())
 	}
+	// A reboot stores nothing, and root may be able to write a host name where the agent cannot write.
+	if fault := r.Before.Status.Board.DiskFault(); fault != "" && a.Verb != signed.Reboot && a.Verb != signed.Hostname {
+		return nil, exit.Refuse("this board's disk "+fault+", so it cannot carry out "+string(a.Verb),
+			problem.DiskStopsCommand.Remedy())
+	}
 	if r.Before.Target.Board != board.ID && r.Before.Status.Board.ID != board.ID {
 		return nil, exit.Refuse("the ID of this board has just changed", problem.ActionOutdated.Remedy())
 	}

@@ -38,6 +38,9 @@ func (g *Group) rebootFromLaptop(ctx context.Context, o allOptions) error {
 		return err
 	}
 	before := r.Before
+	if p := (reboot.Options{}).DiskRefusal(before.Status); p.ID != "" {
+		return exit.Decline(p)
+	}
 	question := "This board will reboot as soon as the cluster can spare it." + output.HandOverText(before.Status)
 	if reboot.StopsCluster(before.Status) {
 		question = "This board will reboot. The cluster will be unavailable until it is back, because it is the only voter."
@@ -45,10 +48,19 @@ func (g *Group) rebootFromLaptop(ctx context.Context, o allOptions) error {
 			question += " PostgreSQL will take no writes meanwhile."
 		}
 	}
+	fault := before.Status.Board.DiskFault()
+	if fault != "" {
+		question += " Its disk " + fault + ", so etcd may not start on it until that is fixed."
+	}
 	if err := r.Perform(ctx, o.start.yes, question, limit, func(now control.ActionState) bool {
-		return now.Target.Boot != before.Target.Boot && (output.Placed(now.Status) || !output.Placed(before.Status))
+		fault = now.Status.Board.DiskFault()
+		return now.Target.Boot != before.Target.Boot &&
+			(output.Placed(now.Status) || !output.Placed(before.Status) || fault != "")
 	}); err != nil {
 		return err
+	}
+	if fault != "" {
+		return r.Say("This board has rebooted and is back online, but its disk " + fault)
 	}
 	return r.Say("This board has rebooted, and is back online")
 }

@@ -103,6 +103,16 @@ func TestReboot(t *testing.T) {
 	const whole = "wait begin leave REBOOT"
 	type setup = func(*testing.T, *rebootRig)
 	requires := func(section string) setup { return func(t *testing.T, r *rebootRig) { r.requires(t, section) } }
+	// A board that waited for the agent would time out.
+	stopped := func(state string) setup {
+		return func(_ *testing.T, r *rebootRig) {
+			r.status.Board.State, r.status.Members, r.answer = state, nil, neverGetsTheLock
+		}
+	}
+	full := func(and func(*control.Status)) setup {
+		return func(_ *testing.T, r *rebootRig) { r.status.Board.DiskFull = true; and(&r.status) }
+	}
+	running := full(func(*control.Status) {})
 	const open = `{when: required, window: "02:00-03:00"}` // at Now
 	for name, c := range map[string]struct {
 		args        string
@@ -149,6 +159,24 @@ func TestReboot(t *testing.T) {
 		"systemd refuses": {"", func(_ *testing.T, r *rebootRig) {
 			r.Power.Shutdown = func(context.Context, bool) error { return errors.New("inhibited") }
 		}, exit.Failed, "wait begin leave withdraw", "inhibited"},
+
+		"a full disk has stopped etcd": {"--timeout 1s", stopped("disk/full"), exit.Done, "REBOOT", "Rebooting"},
+		"a read-only one":              {"--timeout 1s", stopped("disk/read-only"), exit.Done, "REBOOT", "Rebooting"},
+		"a disk that hangs":            {"--timeout 1s", stopped("disk/hangs"), exit.Refused, "", "disk is not responding"},
+		"a standby's full disk": {"", full(func(s *control.Status) { s.Board.Role = "standby" }), exit.Done, "REBOOT",
+			"Rebooting"},
+		"a running voter's full disk": {"", running, exit.Done, whole, "Rebooting"},
+		"the only voter's": {"", full(func(s *control.Status) { s.Members = s.Members[:1] }), exit.Refused, "",
+			"disk is full"},
+		"that of one of two voters": {"", full(func(s *control.Status) { s.Members = s.Members[:2] }), exit.Refused, "",
+			"disk is full"},
+		"a full disk and a dead voter": {"--timeout 1s", full(func(s *control.Status) { s.Members[1].Healthy = new(false) }),
+			exit.Refused, "", "disk is full"},
+		"a command on a full disk": {"-- true", running, exit.Refused, "", "disk is full"},
+		"the timer on a full disk": {"--if-required", func(t *testing.T, r *rebootRig) {
+			r.requires(t, open)
+			running(t, r)
+		}, exit.Refused, "", "disk is full"},
 
 		"not required": {"--if-required", nil, exit.Done, "", "no reboot is required"},
 		"no profile": {"--if-required", func(_ *testing.T, r *rebootRig) {

@@ -54,7 +54,7 @@ func candidates(request signed.Request, reports control.Reports) (boards []signe
 		}
 		b := signed.Board{Version: r.Version, Arch: r.Following.Arch, Followed: followedSerial(r.Following, request.Kind)}
 		boards = append(boards, signed.Candidate{Board: b, Name: r.Name, Keys: r.Settings["owner_keys"], Room: r.Room,
-			Starts: i == 0})
+			Disk: r.DiskFault(), Starts: i == 0})
 	}
 	if len(silent) > 0 {
 		objections = append(objections, problem.TryAgain.Refuses("did not respond in time").ReportedBy(silent...))

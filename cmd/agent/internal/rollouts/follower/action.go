@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"regexp"
 	"strings"
+	"syscall"
 
 	"muster/agent/placing"
 	"muster/cmd/agent/internal/exit"
@@ -74,7 +75,17 @@ func (f Actor) act(ctx context.Context, e signed.Envelope, r *recorder) error {
 	if a.Verb == signed.Reboot { // the other commands do not wait before they begin
 		go f.whenWithdrawn(ctx, e, interrupt)
 	}
-	return f.Do(ctx, a, r)
+	return blameDisk(f.Do(ctx, a, r))
+}
+
+// blameDisk turns a write that the disk has refused into a refusal whose hint needs no login.
+func blameDisk(err error) error {
+	for errno, fault := range map[syscall.Errno]string{syscall.ENOSPC: "is full", syscall.EROFS: "is read-only"} {
+		if errors.Is(err, errno) {
+			return exit.Refuse("this board's disk "+fault+": "+err.Error(), problem.DiskStopsCommand.Remedy())
+		}
+	}
+	return err
 }
 
 // whenWithdrawn does to the command what Ctrl-C would do on the board. Root may take the agent's word for that, because

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -29,8 +30,13 @@ func TestActor_RunsEachActionOnce(t *testing.T) {
 			if a.Verb == signed.Leave {
 				return exit.New(exit.Timeout, io.EOF, "try again")
 			}
+			if a.Verb == signed.Hostname {
+				return fmt.Errorf("cannot set the host name: %w", syscall.ENOSPC)
+			}
 			return nil
 		}}
+	rename := signed.Action{Verb: signed.Hostname, Name: "shelf", Cluster: "lab",
+		Target: signed.Target{Board: "a", Nonce: "n", Boot: "1"}}
 	action := func(verb signed.Verb, boot string) signed.Action {
 		return signed.Action{Verb: verb, Cluster: "lab", Target: signed.Target{Board: "a", Nonce: "n", Boot: boot}}
 	}
@@ -44,6 +50,7 @@ func TestActor_RunsEachActionOnce(t *testing.T) {
 		{"a reboot", reboot, exit.Done, "Waiting"},
 		{"the agent repeats it", reboot, exit.Done, "Waiting"},
 		{"a command that fails", b.SignAction(action(signed.Leave, "1")), exit.Timeout, "Waiting"},
+		{"a full disk", b.SignAction(rename), exit.Refused, "Waiting"},
 		{"the reboot again", reboot, exit.Refused, ""},
 		{"another boot or board", b.SignAction(action(signed.Reboot, "2")), exit.Refused, ""},
 		{"another key", signedtest.NewOwner(t).SignAction(action(signed.Reboot, "1")), exit.Refused, ""},
@@ -58,7 +65,7 @@ func TestActor_RunsEachActionOnce(t *testing.T) {
 			t.Errorf("%s: %+v, %v", c.name, got, err)
 		}
 	}
-	if !slices.Equal(ran, []signed.Verb{signed.Reboot, signed.Leave}) {
+	if !slices.Equal(ran, []signed.Verb{signed.Reboot, signed.Leave, signed.Hostname}) {
 		t.Errorf("root ran %v", ran)
 	}
 }

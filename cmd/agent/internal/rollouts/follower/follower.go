@@ -104,6 +104,10 @@ func (f Follower) follow(ctx context.Context, q signed.Inbox, record signed.Reco
 		return errors.New("the reboot was not started: cannot read the kernel's boot ID, which is needed to verify " +
 			"the reboot. Make sure that /proc is mounted")
 	case duty.Reboot:
+		// On a disk that refuses the record, every try would take the lock and hand leadership over for nothing.
+		if err := f.keep(record); err != nil {
+			return err
+		}
 		return f.Reboot(ctx, v.ID(), func() error { return f.keep(record.WithReboot(v.Request, f.Boot)) })
 	case duty.Upgrade:
 		if err := f.upgrade(ctx, v.ID(), duty); err != nil {

@@ -199,3 +199,13 @@ func TestOnlyANewBootProvesAReboot(t *testing.T) {
 		}
 	}
 }
+
+// The agent cannot see this fault if its own directory is on another disk.
+func TestNoRebootBeginsThatRootCannotRecord(t *testing.T) {
+	b := newBoard(t)
+	b.must(os.MkdirAll(filepath.Join(signed.RecordPath(b.StateDir)+".tmp", "in the way"), 0o700))
+	b.offer(signedtest.Reboot(3))
+	if err := b.Run(t.Context()); err == nil || len(b.did) > 0 {
+		t.Errorf("%q, %v", b.did, err)
+	}
+}

@@ -71,6 +71,7 @@ type Reboot struct {
 	policy   rebootPolicy // IfRequired
 	deadline time.Time    // zero: none
 	waitsFor string       // the last reason that was shown
+	badDisk  bool         // the disk takes no writes
 	changed  bool         // the command has started, so the lock must stay whatever happens
 }
 
@@ -162,7 +163,10 @@ func (r *Reboot) Admit(ctx context.Context) error {
 		// A reboot takes the lock over and frees it. Only a person on this board may decide that.
 		return exit.Refuse(s.Rollout.Text, s.Rollout.Remedy())
 	}
-	if StopsCluster(s) {
+	if p := r.DiskRefusal(s); p.ID != "" {
+		return exit.Decline(p)
+	}
+	if r.badDisk = s.Board.DiskFault() != ""; StopsCluster(s) {
 		r.Say("The cluster will be unavailable until this board is back, because it is the only voter")
 	}
 	return nil
@@ -175,11 +179,22 @@ func StopsCluster(s control.Status) bool {
 
 // lead takes the trial through its stages, up to the shutdown.
 func (r *Reboot) lead(ctx context.Context) error {
+	if r.isDispensable(ctx) {
+		if err := r.handOver(ctx); err != nil {
+			return err
+		}
+		// The hand-over takes time, in which the disk may have been repaired, and apt may have started.
+		if r.isDispensable(ctx) && r.dpkg.busy(true) == "" {
+			return r.goDown(ctx)
+		}
+	}
 	err := r.await(ctx, rollout.StageWait, func(p rollout.Reply) bool { return p.Phase == rollout.Granted })
 	if err != nil {
 		return err
 	}
-	r.Say("Acquired the rollout lock, so it is this board's turn")
+	if !r.badDisk {
+		r.Say("Acquired the rollout lock, so it is this board's turn")
+	}
 	err = r.await(ctx, rollout.StageBegin, func(p rollout.Reply) bool { return p.Phase == rollout.Changing })
 	if err != nil {
 		return err
@@ -198,6 +213,15 @@ func (r *Reboot) lead(ctx context.Context) error {
 		return err
 	}
 	return r.attempt.During(ctx, r.Agent, rollout.StageLeave, func() error { return r.goDown(ctx) })
+}
+
+// isDispensable reports whether the board may go down without a trial, because of its disk.
+func (r *Reboot) isDispensable(ctx context.Context) bool {
+	if !r.badDisk {
+		return false
+	}
+	s, err := r.Agent.Status(ctx)
+	return err == nil && dispensableOnBadDisk(s)
 }
 
 // await repeats a stage until reached is true and dpkg is idle, and shows what the board waits for.
@@ -242,7 +266,15 @@ func (r *Reboot) await(ctx context.Context, stage rollout.Stage, reached func(ro
 // seconds to miss a board.
 func (r *Reboot) rollCall(ctx context.Context) string {
 	s, err := r.Agent.Status(ctx)
-	if err != nil || s.Members == nil {
+	if err != nil {
+		s = control.Status{}
+	}
+	return absentMember(s)
+}
+
+// absentMember returns why the other members cannot do without the board of this status, or "".
+func absentMember(s control.Status) string {
+	if s.Members == nil {
 		return "this board cannot reach a quorum of the cluster"
 	}
 	for _, m := range s.Members {
@@ -283,11 +315,14 @@ func (r *Reboot) goDown(ctx context.Context) error {
 			return err
 		}
 	}
+	doing, until := "Rebooting", "back and healthy"
 	if r.Poweroff {
-		r.Say("Powering off. Rollouts on the other boards will wait until this board is back")
-	} else {
-		r.Say("Rebooting. Rollouts on the other boards will wait until this board is back and healthy")
+		doing, until = "Powering off", "back"
 	}
+	if !r.badDisk {
+		doing += ". Rollouts on the other boards will wait until this board is " + until
+	}
+	r.Say(doing)
 	// The shutdown sends this process a SIGTERM.
 	if err := r.Host.Shutdown(context.WithoutCancel(ctx), r.Poweroff); err != nil {
 		return exit.New(exit.Failed, err, "the board is still running. If a program is blocking the shutdown, wait "+
