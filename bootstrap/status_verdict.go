@@ -81,7 +81,7 @@ func Assess(s State, call RollCall) Assessment {
 	}
 	members, current := membersToAssess(s, call)
 	var m Margin
-	var working []string
+	var working, silent []string
 	unseen := 0
 	for _, r := range members {
 		works, known, trouble := memberWorks(s, r, c)
@@ -113,6 +113,10 @@ func Assess(s State, call RollCall) Assessment {
 		case known, current && c.leaderless && seesMember(s):
 			// Where members find no leader, a voter that has never shown up is one of those that they lack.
 			m.Down = append(m.Down, name)
+			if p := peerByID(s.Peers, r.Board); trouble.Standing == Busy && !unreachable[r.Board] &&
+				(r.Board == s.Self.ID || p != nil && p.Alive) {
+				silent = append(silent, name)
+			}
 		default:
 			m.Unsure = append(m.Unsure, name)
 		}
@@ -134,6 +138,11 @@ func Assess(s State, call RollCall) Assessment {
 		}
 		a.Outage = outageOf(s, unknown, c)
 		return a
+	}
+	if call.Members != nil && m.Spare+len(m.Unsure) < 0 {
+		// A quorum answered a moment before, so these cannot all be down. An election may have begun in between.
+		m.Down = slices.DeleteFunc(m.Down, func(name string) bool { return slices.Contains(silent, name) })
+		m.Unsure = append(m.Unsure, silent...)
 	}
 	if c.led && m.Spare+len(m.Unsure) < 0 {
 		m.Spare = 0 // a leader has a quorum, whomever this board fails to reach

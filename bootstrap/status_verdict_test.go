@@ -102,8 +102,6 @@ func TestVotersAndStandbysAgree(t *testing.T) {
 		{"a board is off", absent("b"), answering(AnswersWell, NoAnswer, AnswersWell), "b gone", 0, []string{"b"}},
 		{"only gossip misses two", func(s *State) { s.peer("b").Alive, s.peer("c").Alive = false, false }, well,
 			"b gone; c gone", 1, nil},
-		{"a quorum works though two are slow", same, answering(AnswersWell, NoAnswer, NoAnswer),
-			"b busy etcd does not answer; c busy etcd does not answer", 0, []string{"b", "c"}},
 	} {
 		for _, from := range []string{"a", "e"} {
 			s := seenFrom(from)
@@ -119,6 +117,29 @@ func TestVotersAndStandbysAgree(t *testing.T) {
 				if a.Healthy(memberID(b)) == slices.Contains(tt.down, b) {
 					t.Errorf("%s, from %s: %s healthy: %t", tt.name, from, b, a.Healthy(memberID(b)))
 				}
+			}
+		}
+	}
+}
+
+// The members are asked a moment after the quorum, and the leader may restart in between.
+func TestAQuorumThatHasJustAnsweredIsNotDown(t *testing.T) {
+	for name, tt := range map[string]struct {
+		edit         edit
+		call         RollCall
+		down, unsure []string
+	}{
+		"two are slow":       {same, answering(AnswersWell, NoAnswer, NoAnswer), nil, []string{"b", "c"}},
+		"an election begins": {same, answering(NoAnswer, AnswersNoLeader, AnswersNoLeader), nil, []string{"a", "b", "c"}},
+		"one is off":         {absent("b"), answering(AnswersWell, NoAnswer, NoAnswer), []string{"b"}, []string{"c"}},
+	} {
+		for _, from := range []string{"a", "e"} {
+			s := seenFrom(from)
+			tt.edit(&s)
+			a := Assess(held(s), tt.call)
+			if _, known := a.Margin.MayFail(); known || !slices.Equal(a.Margin.Down, tt.down) ||
+				!slices.Equal(a.Margin.Unsure, tt.unsure) || a.Outage.Cause != "" || a.Healthy(memberID("c")) {
+				t.Errorf("%s, from %s: %+v, %+v", name, from, a.Margin, a.Outage)
 			}
 		}
 	}

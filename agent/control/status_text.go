@@ -106,11 +106,24 @@ func (s Step) Words(now time.Time) string {
 	return "in " + Span(s.At.Sub(now)) + ": " + s.What
 }
 
+// unconfirmed is shown in place of a standing that the headline contradicts.
+const unconfirmed bootstrap.Standing = "unconfirmed"
+
+// shownStanding does not call a voter healthy while no quorum responds. Gossip takes seconds to notice a failure, and
+// repeats the board's last report until then.
+func (s Status) shownStanding(b BoardSeen) bootstrap.Standing {
+	standing := bootstrap.Standing(b.Standing)
+	if standing == bootstrap.Well && Known(b.Role) == "voter" && s.Outage != nil && s.Outage.Cause != OutageAlarm {
+		return unconfirmed
+	}
+	return standing
+}
+
 // Standings counts the boards by their health, as in "4 boards: 3 healthy, 1 offline".
 func (s Status) Standings() string {
-	n := map[string]int{}
+	n := map[bootstrap.Standing]int{}
 	for _, b := range s.Boards {
-		n[b.Standing]++
+		n[s.shownStanding(b)]++
 	}
 	text := fmt.Sprintf("%d boards", len(s.Boards))
 	if len(s.Boards) == 1 {
@@ -120,9 +133,9 @@ func (s Status) Standings() string {
 	for _, of := range []struct {
 		standing bootstrap.Standing
 		words    string
-	}{{bootstrap.Well, "healthy"}, {bootstrap.Busy, "busy"}, {bootstrap.Wrong, "unhealthy"}, {bootstrap.Gone, "offline"},
-		{bootstrap.Left, "left the fleet"}} {
-		if n := n[string(of.standing)]; n > 0 {
+	}{{bootstrap.Well, "healthy"}, {unconfirmed, "unknown"}, {bootstrap.Busy, "busy"},
+		{bootstrap.Wrong, "unhealthy"}, {bootstrap.Gone, "offline"}, {bootstrap.Left, "left the fleet"}} {
+		if n := n[of.standing]; n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, of.words))
 		}
 	}
@@ -258,7 +271,9 @@ func (s Status) line(b BoardSeen, now time.Time) Line {
 	l.rank = 10 * slices.Index([]bootstrap.Standing{bootstrap.Gone, bootstrap.Wrong, bootstrap.Busy, bootstrap.Well,
 		bootstrap.Left}, standing)
 	l.rank += 1 + slices.Index([]string{"voter", "learner", "standby"}, l.Role)
-	switch standing {
+	switch s.shownStanding(b) {
+	case unconfirmed:
+		l.Sign, l.State = "~", "health unknown"
 	case bootstrap.Gone:
 		l.Sign, l.State = "x", "offline"
 		if b.Since != nil && now.After(*b.Since) {
