@@ -21,6 +21,8 @@ type BackupAge struct {
 	// OutOfReach is the name of the offline board that has the newest verified snapshot. It is set only if no online
 	// board has a verified snapshot.
 	OutOfReach string `json:"out_of_reach,omitempty"`
+	// OutOfReachAge is the age of that snapshot in seconds, if it is known.
+	OutOfReachAge *int64 `json:"out_of_reach_age_seconds,omitempty"`
 	// Dump is nil unless Muster has set PostgreSQL up.
 	Dump *DumpAge `json:"dump,omitempty"`
 }
@@ -67,7 +69,11 @@ func (f Freshness) Overdue() bool { return f.Lag != nil && f.Limit != nil && *f.
 // SnapshotWords describes the newest verified snapshot.
 func (b BackupAge) SnapshotWords() string {
 	if b.OutOfReach != "" {
-		return "the newest verified snapshot is on " + b.OutOfReach + ", which is not responding"
+		taken := ""
+		if b.OutOfReachAge != nil {
+			taken = " was taken " + minutes(*b.OutOfReachAge) + " ago, and"
+		}
+		return "the newest verified snapshot" + taken + " is on " + b.OutOfReach + ", which is not responding"
 	}
 	if b.Snapshot.Revision == nil {
 		return "no verified snapshot yet"

@@ -29,3 +29,11 @@ func TestBackupAgesAreShown(t *testing.T) {
 		}
 	}
 }
+
+func TestABackupOnAnOfflineBoardHasAnAge(t *testing.T) {
+	s := four()
+	s.BackupAge = &control.BackupAge{OutOfReach: "pi-2", OutOfReachAge: new(int64(7500))}
+	if page := read(open(&board{status: s}), "/").Body.String(); !strings.Contains(page, "2h5m ago, and is on pi-2") {
+		t.Error(page)
+	}
+}

@@ -229,6 +229,9 @@ func (v *View) backupAge(revision *int64) *control.BackupAge {
 				kept, age.OutOfReach = p.Snapshot, bootstrap.BoardNames(v.State)[p.ID]
 			}
 		}
+		if offline := v.Backups.Age(kept, present); offline != nil {
+			age.OutOfReachAge = offline.Snapshot.Age
+		}
 	}
 	return age
 }

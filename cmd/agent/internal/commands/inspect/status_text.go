@@ -189,7 +189,11 @@ func backupSummary(b *control.BackupAge) string {
 	}
 	snapshot := last("snapshot", b.Snapshot)
 	if b.OutOfReach != "" {
-		snapshot = "last snapshot on " + b.OutOfReach + " (offline)"
+		snapshot = "last snapshot"
+		if b.OutOfReachAge != nil {
+			snapshot = last("snapshot", control.Freshness{Revision: new(int64), Age: b.OutOfReachAge})
+		}
+		snapshot += " on " + b.OutOfReach + " (offline)"
 	} else if b.Snapshot.Revision == nil && b.Snapshot.Limit != nil {
 		snapshot = "no automatic snapshot yet"
 	}
