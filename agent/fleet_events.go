@@ -46,7 +46,7 @@ func resumeFleetEvents(events []control.Event) fleetEvents {
 }
 
 // news returns the events in seen that differ from the last report and have lasted long enough. A healthy board is
-// reported only after an earlier problem.
+// reported only after an earlier problem, and a busy one never.
 func (fe fleetEvents) news(now time.Time, seen []control.Event) []control.Event {
 	var news []control.Event
 	for _, e := range seen {
@@ -56,7 +56,7 @@ func (fe fleetEvents) news(now time.Time, seen []control.Event) []control.Event 
 			delete(fe.reported, e.Subject())
 		}
 		told, ever := fe.reported[about]
-		if told == what || !ever && e.Kind == string(bootstrap.Well) {
+		if told == what || e.Kind == string(bootstrap.Busy) || !ever && e.Kind == string(bootstrap.Well) {
 			delete(fe.pending, about)
 			continue
 		}

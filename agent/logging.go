@@ -26,6 +26,8 @@ type reporter struct {
 	role         string         // last reported role
 	warned       []problem.Problem
 	fleetEvents  fleetEvents
+	away         absences
+	missed       bool        // the time of this board's own last absence is recorded
 	events       *events.Log // read by `agent events`
 }
 

@@ -92,6 +92,9 @@ func TestOnlyWhatLastsIsToldOfTheFleet(t *testing.T) {
 		{name: "gone and back", board: seen{0: "well", 10: "gone", 100: "well"},
 			want: []string{"70 gone pi-2", "160 well pi-2"}},
 		{name: "comes and goes", board: seen{0: "well", 10: "gone", 60: "well", 80: "gone", 130: "well"}},
+		{name: "back, but never healthy", board: seen{0: "well", 10: "gone", 100: "busy", 190: "gone"},
+			want: []string{"70 gone pi-2"}},
+		{name: "two short absences", board: seen{0: "well", 10: "gone", 60: "busy", 70: "gone", 120: "well"}},
 		{name: "writes stop for a moment", writes: seen{0: "yes", 20: "no", 22: "yes"}, want: []string{"5 writes yes"}},
 		{name: "writes stop", writes: seen{0: "yes", 20: "no", 50: "unknown"},
 			want: []string{"5 writes yes", "25 writes no", "55 writes unknown"}},
@@ -114,7 +117,7 @@ func TestOnlyWhatLastsIsToldOfTheFleet(t *testing.T) {
 				board, writes = cmp.Or(tt.board[second], board), cmp.Or(tt.writes[second], writes)
 				var now []control.Event
 				if board != "" {
-					now = append(now, control.Event{Kind: board, Name: "pi-2"})
+					now = append(now, control.Event{Kind: board, Name: "pi-2", BoardID: "b"})
 				}
 				if writes != "" {
 					now = append(now, control.Event{Kind: "writes", Name: writes})

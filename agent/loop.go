@@ -47,6 +47,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.watch.passed()
 		a.publish(action)
 		a.reports.logFleetEvents(a.server.Current())
+		a.tellReturnedBoards()
 		a.act(ctx, action)
 		a.pollDatabaseSizes(ctx)
 		a.seekByFile(ctx)

@@ -37,6 +37,7 @@ func (a *Agent) route() {
 		a.fleet.portReports.hear(time.Now(), from, p)
 	})
 	peer.Handle(r, admittedPorts, func(from string, p []bootstrap.Port) { a.fleet.admissions.hear(time.Now(), from, p) })
+	peer.Handle(r, missedFor, a.hearMissed)
 	peer.Handle(r, alert.Attempts, func(from string, m alert.Attempt) { a.fleet.pinger.Hear(from, m) })
 	peer.Handle(r, databasewatch.Messages, func(from string, m databasewatch.Message) { a.fleet.database.Hear(from, m) })
 	peer.Handle(r, rollouts.Messages, a.rollouts.Hear)

@@ -63,6 +63,7 @@ func TestMessagesKeepTheirBytes(t *testing.T) {
 	peertest.RoundTrip(t, witnessAnswers, golden["recall-answer"]...)
 	peertest.RoundTrip(t, unreachedPorts, golden["unreached"]...)
 	peertest.RoundTrip(t, admittedPorts, golden["admitted"]...)
+	peertest.RoundTrip(t, missedFor, golden["missed"]...)
 	peertest.RoundTrip(t, alert.Attempts, golden["ping"]...)
 	peertest.RoundTrip(t, databasewatch.Messages, golden["postgresql"]...)
 	peertest.RoundTrip(t, rollouts.Messages, golden["rollout"]...)

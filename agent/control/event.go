@@ -39,6 +39,8 @@ type Event struct {
 	Cause string        `json:"cause,omitempty"`
 	// LeaderID is the ID of the leader's board in an event of the kind leader.
 	LeaderID string `json:"leader_id,omitempty"`
+	// LastedSeconds is how long before At the change happened, if that is not the usual delay: see [Event.Lasted].
+	LastedSeconds *float64 `json:"lasted_seconds,omitempty"`
 	// Stack is set in a failure event with the name panic. It has one line for each stack frame of the etcd goroutine
 	// that panicked. In the event "started", it is the stack of the agent's own panic, unless an earlier event has it.
 	Stack string `json:"stack,omitempty"`
@@ -74,9 +76,12 @@ func (e Event) Subject() string {
 	return ""
 }
 
-// Lasted returns how long a change in the fleet must last before it is recorded as this event. Without the delay, a
-// board that keeps going offline would wear out the disks of all other boards, and push other events out of their logs.
+// Lasted returns how long a change must last before it is recorded as this event. Without the delay, a board that
+// keeps going offline would wear out the disks of all other boards, and push other events out of their logs.
 func (e Event) Lasted() time.Duration {
+	if e.LastedSeconds != nil {
+		return time.Duration(*e.LastedSeconds * float64(time.Second))
+	}
 	switch e.Subject() {
 	case "":
 		return 0

@@ -5,8 +5,9 @@
 // `agent events` and the dashboard's timeline read the log. A board stores only its own events, and
 // `agent events --fleet` asks each board.
 //
-// The agent decides what becomes an event. An observation about another board is recorded only after it has lasted for
-// some time (control.Event.Lasted). Otherwise one flapping board would push everything else out of every log.
+// The agent decides what becomes an event. Another board's trouble is recorded only after it has lasted for some time
+// (control.Event.Lasted). Otherwise one flapping board would push everything else out of every log. The end of recorded
+// trouble is recorded at once.
 //
 // # Storage
 //

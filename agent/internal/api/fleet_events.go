@@ -10,7 +10,7 @@ import (
 )
 
 // FleetEvents describes the fleet's current state as events: whether the cluster takes writes, its leader, and each
-// board's standing. The caller logs those that have changed for long enough.
+// board's standing. The caller logs those that have changed for long enough, except that a board is busy.
 func (v *View) FleetEvents() []control.Event {
 	var seen []control.Event
 	health := bootstrap.Assess(v.State, bootstrap.RollCall{})
@@ -35,8 +35,13 @@ func (v *View) FleetEvents() []control.Event {
 		}
 	}
 	standings := map[string]bootstrap.Standing{v.State.Self.ID: bootstrap.Standing(v.own(names).Standing)}
+	// While writes are in doubt, a voter's last report does not show that it works.
+	doubt := len(seen) > 0 && seen[0].Kind == "writes" && seen[0].Name != "yes"
 	for _, p := range v.State.Peers {
 		standings[p.ID] = bootstrap.StandingOf(p)
+		if doubt && p.Role == "voter" && standings[p.ID] == bootstrap.Well {
+			standings[p.ID] = bootstrap.Busy
+		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(standings)) {
 		standings[id] = health.Verdict(id, standings[id]).Standing
@@ -49,8 +54,9 @@ func (v *View) FleetEvents() []control.Event {
 				"fleet by an operator"
 		case bootstrap.Wrong:
 			e.Text = e.Name + " has been unhealthy for a minute"
-		default:
-			e.Kind, e.Text = string(bootstrap.Well), e.Name+" has been healthy again for a minute"
+		case bootstrap.Well:
+			// A recovery is recorded at once. Any later, the board may have failed again before gossip has noticed.
+			e.Text, e.LastedSeconds = e.Name+" is healthy again", new(0.0)
 		}
 		seen = append(seen, e)
 	}

@@ -17,14 +17,14 @@ func TestABoardSeesItsFleet(t *testing.T) {
 	events := func() string {
 		var all []string
 		for _, e := range v.FleetEvents() {
-			if e.Text == "" {
+			if e.Text == "" && e.Kind != string(bootstrap.Busy) {
 				t.Errorf("%s %s has no text", e.Kind, e.Name)
 			}
 			all = append(all, e.Kind+" "+e.Name)
 		}
 		return strings.Join(all, ", ")
 	}
-	const boards = "well pi-1, gone pi-2, wrong pi-3"
+	const boards = "busy pi-1, gone pi-2, wrong pi-3"
 	if got := events(); got != boards {
 		t.Errorf("without a cluster: %s", got)
 	}
@@ -47,5 +47,28 @@ func TestABoardSeesItsFleet(t *testing.T) {
 	}
 	if got := v.FleetEvents()[1].LeaderID; got != "a" {
 		t.Errorf("the leader has the ID %q", got)
+	}
+}
+
+// A recovery that is recorded with a delay can fall into the board's next failure, which gossip has not noticed yet.
+func TestOnlyAPresentRecoveryIsAnEvent(t *testing.T) {
+	voter := bootstrap.Peer{ID: "b", Name: "pi-2", Alive: true, Role: "voter", State: bootstrap.Restart, Healthy: true}
+	starting := voter
+	starting.Healthy = false
+	for name, c := range map[string]struct {
+		peer    bootstrap.Peer
+		cluster string // with one, this board has no answer from a quorum
+		want    bootstrap.Standing
+	}{
+		"healthy":               {voter, "", bootstrap.Well},
+		"its etcd is starting":  {starting, "", bootstrap.Busy},
+		"no quorum confirms it": {voter, "c1", bootstrap.Busy},
+	} {
+		v := &View{State: bootstrap.State{Observation: bootstrap.Observation{Now: time.Now(), Self: bootstrap.Self{ID: "a"},
+			Disk: bootstrap.Disk{Cluster: c.cluster}, Peers: []bootstrap.Peer{c.peer}}}}
+		events := v.FleetEvents()
+		if e := events[len(events)-1]; e.Kind != string(c.want) || c.want == bootstrap.Well && e.Lasted() != 0 {
+			t.Errorf("%s: %s after %s, want %s", name, e.Kind, e.Lasted(), c.want)
+		}
 	}
 }
