@@ -19,12 +19,11 @@ import (
 
 	"muster/agent/control"
 	"muster/integration/boards"
+	"muster/integration/browser"
 	"muster/internal/problem"
 )
 
 // What a browser shows is tried in a real one. `go test -run Browser -artifacts ./agent/page` keeps the screenshots.
-
-const browser = "chromium-headless-shell"
 
 // probe reports what is on the screen, now and whenever that changes. Once the test has seen enough, it opens a tile
 // and has axe-core (https://github.com/dequelabs/axe-core) try whether all of it can be read by everybody.
@@ -39,7 +38,7 @@ const report = async () => {
 	await post("tried", violations.flatMap((v) => v.nodes.map((n) => v.id + ": " + n.html + "\n" + n.failureSummary)));
 };
 const watch = new MutationObserver(report);
-watch.observe(document.body, {childList: true, subtree: true, attributeFilter: ["hidden"]});
+watch.observe(document.body, {childList: true, subtree: true, characterData: true, attributeFilter: ["hidden"]});
 report(); }`
 
 // planting is the picture that the browser waits for. It lacks a text, which axe must find.
@@ -132,7 +131,7 @@ func photograph(t *testing.T, url, name string, win window) {
 	if win.dark {
 		scheme = 0
 	}
-	cmd := exec.CommandContext(ctx, browser, "--no-sandbox", "--disable-gpu", "--enable-logging=stderr",
+	cmd := exec.CommandContext(ctx, browser.Program, "--no-sandbox", "--disable-gpu", "--enable-logging=stderr",
 		"--hide-scrollbars", "--user-data-dir="+t.TempDir(), fmt.Sprintf("--window-size=%d,2000", win.width),
 		fmt.Sprintf("--blink-settings=preferredColorScheme=%d", scheme), "--screenshot="+picture, url)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -153,7 +152,7 @@ func photograph(t *testing.T, url, name string, win window) {
 
 func needBrowser(t *testing.T) {
 	t.Helper()
-	boards.RequirePrograms(t, map[string]string{browser: browser})
+	boards.RequirePrograms(t, map[string]string{browser.Program: browser.Program})
 }
 
 // TestBrowserFollowsTheFleet: an open page tells that a board dies, and that it is back, without being loaded again.
@@ -182,11 +181,11 @@ func TestBrowserFollowsTheFleet(t *testing.T) {
 	})
 }
 
-// TestBrowserTellsThatTheAgentIsSilent, and keeps what it showed last.
+// TestBrowserTellsThatTheAgentIsSilent, and keeps the boards but not the verdict.
 func TestBrowserTellsThatTheAgentIsSilent(t *testing.T) {
 	needBrowser(t)
 	browse(t, &board{status: four(), silent: true}, "silent", window{width: 360}, func(text string) bool {
-		return strings.Contains(text, "does not respond") && strings.Contains(text, "pi-1")
+		return strings.Contains(text, "No contact with pi-1") && strings.Contains(text, "pi-2") && !strings.Contains(text, "All is well")
 	})
 }
 

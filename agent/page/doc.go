@@ -7,6 +7,9 @@
 // JavaScript gets the same page without updates. A browser application that reads JSON would duplicate all wording, and
 // its dependencies would need maintenance for as long as the boards run.
 //
+// The script treats the page as stale unless the server has confirmed it within the last seconds, because a board that
+// loses power does not close its connections. The server confirms only after it has read a new status.
+//
 // # Access
 //
 // By default the server listens only on loopback. A request must name the host by IP address or as localhost, which

@@ -57,7 +57,7 @@ func (d dashboard) page(w http.ResponseWriter, r *http.Request) {
 	_, _ = b.WriteTo(w) // a reader that went away is its own problem
 }
 
-// live sends what the page shows whenever that changes, as server-sent events
+// live sends what the page shows whenever that changes, and otherwise confirms it, as server-sent events
 // (https://html.spec.whatwg.org/multipage/server-sent-events.html).
 func (d dashboard) live(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
@@ -69,7 +69,9 @@ func (d dashboard) live(w http.ResponseWriter, r *http.Request) {
 		if err := templates.ExecuteTemplate(&b, "fleet.html", d.look(r.Context())); err != nil {
 			return
 		}
-		message := ":\n\n" // a comment, by which a connection that is gone is noticed
+		// The script drops the verdict after 8 s without a message. That allows for one refresh, and for a status that
+		// waits for a quorum in vain.
+		message := "event: unchanged\ndata:\n\n"
 		if text := strings.TrimSpace(b.String()); text != last {
 			// A carriage return ends a line of the stream too.
 			lines := strings.NewReplacer("\r\n", "\ndata: ", "\r", "\ndata: ", "\n", "\ndata: ")

@@ -259,7 +259,7 @@ func TestReadyMeansThatWritesWork(t *testing.T) {
 	}
 }
 
-// TestLiveSendsWhatChanges, and nothing while all stays as it is.
+// TestLiveSendsWhatChanges, and only a heartbeat while all stays as it is.
 func TestLiveSendsWhatChanges(t *testing.T) {
 	b := &board{status: four()}
 	server := httptest.NewServer(open(b).handler())
@@ -279,7 +279,8 @@ func TestLiveSendsWhatChanges(t *testing.T) {
 	var message strings.Builder
 	for lines := bufio.NewScanner(answer.Body); lines.Scan(); {
 		switch line := lines.Text(); {
-		case strings.HasPrefix(line, ":"):
+		case line == "data:":
+		case line == "event: unchanged":
 			if quiet++; quiet == 1 {
 				b.mu.Lock()
 				b.status.Margin.Text = "none: writes stop when one more voter fails"

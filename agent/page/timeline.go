@@ -20,6 +20,10 @@ const (
 	unknown = "unknown"
 	// unanswered is the state of writes while this board, which knew it before, reaches no quorum.
 	unanswered = "unanswered"
+	// gap is how an unknown period is drawn if the text mentions it.
+	gap = "gap"
+	// detection is about how long the other boards take to notice that one has lost power.
+	detection = 10 * time.Second
 	// maxStrips limits the strips for boards.
 	maxStrips = 12
 	// together is the time within which boards behind one failed switch are all detected as gone.
@@ -41,7 +45,10 @@ type timeline struct {
 }
 
 // period is the time that a timeline covers.
-type period struct{ from, now time.Time }
+type period struct {
+	from, now time.Time
+	cuts      []time.Time // the ends of the runs that did not stop cleanly
+}
 
 // strip is the timeline of the cluster, or of a group of boards with the same history.
 type strip struct {
@@ -62,6 +69,11 @@ func lastDay(events []control.Event, now time.Time) *timeline {
 	p := covered(runs, now)
 	if !p.from.Before(now) {
 		return nil
+	}
+	for _, r := range runs[:len(runs)-1] {
+		if !slices.ContainsFunc(r.events, func(e control.Event) bool { return e.Kind == "agent" && e.Name == "ended" }) {
+			p.cuts = append(p.cuts, r.end)
+		}
 	}
 	writes := p.spans(runs, "writes")
 	s := strip{Name: "Writes", Bars: p.bars(writes), Text: p.incidents(writes)}
@@ -91,18 +103,27 @@ func covered(runs []run, now time.Time) period {
 	dayAgo := now.Add(-day)
 	for _, r := range runs {
 		if begun := r.events[0].At; begun.After(dayAgo) {
-			return period{begun, now}
+			return period{from: begun, now: now}
 		} else if r.end.After(dayAgo) {
-			return period{dayAgo, now}
+			return period{from: dayAgo, now: now}
 		}
 	}
-	return period{now, now}
+	return period{from: now, now: now}
 }
 
 // run holds the events of one agent process, and the last time at which that process is known to have run.
 type run struct {
 	events []control.Event
 	end    time.Time
+}
+
+// lastSeenBefore returns until when the other boards had contact with the run before this one, or the zero time.
+func (r run) lastSeenBefore() time.Time {
+	i := slices.IndexFunc(r.events, func(e control.Event) bool { return e.Kind == "agent" && e.Name == "missed" })
+	if i < 0 {
+		return time.Time{}
+	}
+	return r.events[i].At.Add(-r.events[i].Lasted() - detection)
 }
 
 // runsOf groups events by run; the last run is the current one. A run whose clock was ahead of the next run's cannot be
@@ -118,6 +139,10 @@ func runsOf(events []control.Event, now time.Time) []run {
 		r := run{events[first:end], events[end-1].At}
 		if end == len(events) {
 			r.end = now
+		} else if len(runs) > 0 && runs[len(runs)-1].events[0].Number == events[end].Number {
+			if seen := runs[len(runs)-1].lastSeenBefore(); seen.After(r.end) && seen.Before(next) {
+				r.end = seen
+			}
 		}
 		if !r.end.After(next) && !r.events[0].At.After(r.end) {
 			runs, next = append(runs, r), r.events[0].At
@@ -276,6 +301,9 @@ func (p period) bars(spans []span) []bar {
 	var all []bar
 	for _, s := range spans {
 		x := min(p.column(s.From), columns-1)
+		if p.isGap(s) {
+			s.What = gap
+		}
 		all = append(all, bar{x, max(p.column(s.To)-x, 1), s.What})
 	}
 	return all

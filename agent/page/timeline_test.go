@@ -97,7 +97,7 @@ func TestTheLastDay(t *testing.T) {
 			5/12:00 b agent started
 			5/12:01 b writes yes`,
 			[]string{"The last 24 hours, from 14:00 yesterday",
-				"Writes: No interruption seen. No data from 08:00 to 12:01."}},
+				"Writes: No data from 08:00 to 12:01, during which this board stopped unexpectedly."}},
 		{"what was gone before a start is not known until it is told again", `
 			4/09:00 a agent started
 			5/08:00 a gone pi-2
@@ -226,6 +226,54 @@ func TestARenameIsNoChangeOfLeader(t *testing.T) {
 		changes, leader := period{}.leaders([]run{r})
 		if len(changes) != want || leader != r.events[len(r.events)-1].Name {
 			t.Errorf("%s: %d changes, last to %s; want %d", told, len(changes), leader, want)
+		}
+	}
+}
+
+func TestAPowerCutIsAGapFromItsTime(t *testing.T) {
+	now := time.Date(2026, 5, 5, 14, 0, 0, 0, time.UTC)
+	for name, c := range map[string]struct {
+		missed float64 // seconds before the restart at 12:01
+		want   string
+	}{
+		"a short cut":                  {30, "No data for 45 seconds at 12:00,"},
+		"a long cut":                   {3600, "No data from 11:00 to 12:01,"},
+		"missed before the last event": {6 * 3600, "No data from 08:00 to 12:01,"},
+	} {
+		events := toldAs(t, "4/09:00 a agent started\n4/09:00 a writes yes\n5/08:00 a warning disk/slow\n"+
+			"5/12:01 b agent started\n5/12:01 b agent missed\n5/12:01 b writes yes")
+		events[4].LastedSeconds, events[5].At = &c.missed, events[5].At.Add(5*time.Second)
+		s := lastDay(events, now).Strips[0]
+		if !strings.HasPrefix(s.Text, c.want) || !slices.ContainsFunc(s.Bars, func(b bar) bool { return b.What == gap }) {
+			t.Errorf("%s: %s %v", name, s.Text, s.Bars)
+		}
+	}
+}
+
+// The events lag behind the status, by a minute on a board with 0.6.0.
+func TestTheTimelineEndsLikeTheHeadline(t *testing.T) {
+	const quiet = "5/13:00 a agent started\n5/13:00 a writes yes\n"
+	const outage = quiet + "5/13:50 a writes no\n5/13:50 a gone pi-2/b\n5/13:50 a gone pi-3\n"
+	starting := four()
+	starting.Boards[1].Standing = "busy"
+	for name, c := range map[string]struct {
+		events string
+		status control.Status
+		want   string // the last bar of each strip
+	}{
+		"all is well":          {quiet, four(), "Writes yes"},
+		"the voters are back":  {outage, four(), "Writes yes; pi-2, pi-3 well"},
+		"one is starting":      {outage, starting, "Writes yes; pi-2, pi-3 well"},
+		"they have just gone":  {quiet, withoutQuorum(), "Writes no; pi-1 wrong; pi-2, pi-3 gone"},
+		"they have gone again": {outage + "5/13:55 a writes yes\n5/13:55 a well pi-2/b\n5/13:55 a well pi-3", withoutQuorum(), "Writes no; pi-1 wrong; pi-2, pi-3 gone"},
+	} {
+		var got []string
+		r := Report{Status: c.status, Events: toldAs(t, c.events), Now: time.Date(2026, 5, 5, 14, 0, 0, 0, time.UTC)}
+		for _, s := range r.look().Day.Strips {
+			got = append(got, s.Name+" "+s.Bars[len(s.Bars)-1].What)
+		}
+		if strings.Join(got, "; ") != c.want {
+			t.Errorf("%s: %q, want %s", name, got, c.want)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +13,7 @@ import (
 const (
 	// maxMentions limits the incidents that one strip's text lists.
 	maxMentions = 3
-	// briefGap is the longest gap in the record that the text leaves to the picture: every restart makes one.
+	// briefGap is the longest gap in the record that the text leaves to the picture after a clean stop: every restart makes one.
 	briefGap = 2 * time.Minute
 )
 
@@ -37,22 +38,58 @@ func (p period) incidents(spans []span) string {
 	for _, s := range slices.Backward(troubled(spans)) {
 		said = append(said, p.incident(s))
 	}
-	gaps := slices.DeleteFunc(slices.Clone(spans), func(s span) bool {
-		return s.What != unknown || s.To.Sub(s.From) <= briefGap
-	})
+	gaps := slices.DeleteFunc(slices.Clone(spans), func(s span) bool { return !p.isGap(s) })
 	if n := len(said) - maxMentions; n > 1 {
 		said = append(said[:maxMentions], fmt.Sprintf("%d earlier incidents are not listed.", n))
 	}
-	if len(said) == 0 {
+	if len(said) == 0 && !slices.ContainsFunc(gaps, p.hasCut) {
 		said = []string{"No interruption seen."}
 	}
 	switch n := len(gaps); {
 	case n > 1:
-		said = append(said, fmt.Sprintf("The history has %d gaps, most recently %s.", n, p.during(gaps[n-1])))
+		said = append(said, fmt.Sprintf("The history has %d gaps, most recently %s.", n, p.gapWords(gaps[n-1])))
 	case n == 1:
-		said = append(said, "No data "+p.during(gaps[0])+".")
+		said = append(said, "No data "+p.gapWords(gaps[0])+".")
 	}
 	return strings.Join(said, " ")
+}
+
+// isGap reports whether a span is an unknown period that is worth mentioning.
+func (p period) isGap(s span) bool {
+	return s.What == unknown && (s.To.Sub(s.From) > briefGap || p.hasCut(s))
+}
+
+// hasCut reports whether this board lost power in a span, or its agent crashed.
+func (p period) hasCut(s span) bool {
+	return slices.ContainsFunc(p.cuts, func(at time.Time) bool { return !at.Before(s.From) && at.Before(s.To) })
+}
+
+func (p period) gapWords(s span) string {
+	words := p.during(s)
+	if length := s.To.Sub(s.From); length <= briefGap && s.To.Before(p.now) {
+		words = "for " + durationText(length) + " at " + p.clock(s.From)
+	}
+	if p.hasCut(s) {
+		words += ", during which this board stopped unexpectedly"
+	}
+	return words
+}
+
+// key explains one kind of bar.
+type key struct{ What, Words string }
+
+// Legend explains the bars and marks that are drawn.
+func (t timeline) Legend() []key {
+	alike := map[string]string{"yes": "well", unanswered: "wrong", "no": "gone"}
+	drawn := map[string]bool{"mark": len(t.Strips[0].Marks) > 0}
+	for _, s := range t.Strips {
+		for _, b := range s.Bars {
+			drawn[cmp.Or(alike[b.What], b.What)] = true
+		}
+	}
+	return slices.DeleteFunc([]key{{"well", "healthy"}, {"wrong", "needs attention, or no quorum reachable"},
+		{"gone", "offline, or writes stopped"}, {gap, "no data"}, {"mark", "new leader"}},
+		func(k key) bool { return !drawn[k.What] })
 }
 
 func (p period) incident(s span) string {

@@ -85,7 +85,7 @@ func (r Report) look() fleet {
 		f.Steps = append(f.Steps, step.Words(now))
 	}
 	if s.Cluster.Founded {
-		f.Day = lastDay(events, now)
+		f.Day = lastDay(upToDate(events, s, now), now)
 	}
 	for _, e := range slices.Backward(events[max(len(events)-recent, 0):]) {
 		_, remedy := e.Parts()
@@ -121,6 +121,14 @@ func (f fleet) Title() string {
 		return "Writes stopped on " + f.Board.Name + " (" + f.Cluster + ")" // they may work beyond a broken switch
 	}
 	return cmp.Or(f.Cluster, "Muster")
+}
+
+// Source names what the browser is connected to, or is "" if that is unknown.
+func (f fleet) Source() string {
+	if f.Private {
+		return `"agent page --serve"`
+	}
+	return f.Board.Name
 }
 
 // figuresOf leaves writes and margin to the headline, if there is one.

@@ -1,6 +1,8 @@
 package page
 
 import (
+	"errors"
+	"fmt"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -137,5 +139,40 @@ func TestCommandsInMessagesStayText(t *testing.T) {
 	if !strings.Contains(page, "run <code>&lt;b&gt;this&lt;/b&gt;</code> now") ||
 		!strings.Contains(page, "a lone ` stays") {
 		t.Error(page)
+	}
+}
+
+func TestNoBackquoteIsShown(t *testing.T) {
+	const text = "see `this`"
+	s := four()
+	s.BackupAge, s.Next, s.Margin.Text = &control.BackupAge{}, []control.Step{{What: text}}, text
+	s.Board.WarningDetails = []problem.Problem{{ID: "fan", Grade: problem.Weak, Fault: text}}
+	outage := withoutQuorum()
+	outage.Outage.Text, outage.BackupAge = text, &control.BackupAge{OneCard: true}
+	for _, b := range []*board{{status: s}, {status: outage}, {err: errors.New(text)}} {
+		if page := read(open(b), "/").Body.String(); strings.Contains(page, "`") || !strings.Contains(page, "<code>this<") {
+			t.Error(page)
+		}
+	}
+}
+
+// Gossip still has the last reports of voters that have just lost power.
+func TestNoVoterIsHealthyWithoutAQuorum(t *testing.T) {
+	for cause, want := range map[string]int{control.OutageUnanswered: 1, control.OutageLeader: 1, control.OutageAlarm: 4} {
+		s := four()
+		s.Outage = &control.Outage{Cause: cause, Text: "Writes have stopped"}
+		page := read(open(&board{status: s}), "/").Body.String()
+		if strings.Count(page, `" class="well">`) != want || !strings.Contains(page, fmt.Sprintf("4 boards: %d healthy", want)) {
+			t.Errorf("%s: want %d healthy boards in\n%s", cause, want, page)
+		}
+	}
+}
+
+func TestTheLegendHasEachColour(t *testing.T) {
+	_, legend, _ := strings.Cut(read(open(&board{status: four(), events: eventfulDay()}), "/").Body.String(), `class="legend"`)
+	for class, want := range map[string]bool{"well": true, "wrong": true, "gone": true, "mark": true, gap: false} {
+		if strings.Contains(legend, `<rect class="`+class+`"`) != want {
+			t.Errorf("has %s: %t\n%s", class, !want, legend)
+		}
 	}
 }

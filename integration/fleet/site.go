@@ -32,9 +32,9 @@ type Site struct {
 // user who logs in there has no privileges.
 func (f *Fleet) OpenSite(laptop, host *boards.Board) *Site {
 	f.T.Helper()
-	boards.Require(f.T, map[string]string{"sshd": "openssh-server", "ssh": "openssh-client", "ss": "iproute2"})
+	boards.Require(f.T, map[string]string{"ss": "iproute2"})
 	s := &Site{f: f, laptop: laptop, host: host}
-	s.startSSH()
+	s.startSSH(entrance)
 	laptop.RemoveAddresses()
 	laptop.Unplug()
 	for _, b := range Without(f.Boards(), laptop) {
@@ -44,12 +44,29 @@ func (f *Fleet) OpenSite(laptop, host *boards.Board) *Site {
 	return s
 }
 
-func (s *Site) startSSH() {
+// Tunnel forwards a port on the laptop's loopback to the same port on the host's, with `ssh -L` over the lab's network.
+func (f *Fleet) Tunnel(laptop, host *boards.Board, port string) {
+	f.T.Helper()
+	(&Site{f: f, laptop: laptop, host: host}).startSSH(net.JoinHostPort(host.Address(), "22"))
+	local := net.JoinHostPort("127.0.0.1", port)
+	laptop.StartCommand("ssh", "-N", "-L", port+":"+local, SSHHost)
+	f.Eventually("the tunnel is open", func(context.Context) error {
+		c, err := laptop.Dial(net.Dialer{}, "tcp", local)
+		if err != nil {
+			return fmt.Errorf("%w: %s", err, laptop.Log())
+		}
+		return c.Close()
+	})
+}
+
+// startSSH starts sshd on the host, and lets the laptop log in to it at that address.
+func (s *Site) startSSH(at string) {
+	boards.Require(s.f.T, map[string]string{"sshd": "openssh-server", "ssh": "openssh-client"})
 	const keygen = `ssh-keygen -q -t ed25519 -N "" -f "$1" && cat "$1.pub"`
 	// ssh takes the home directory from this file, and must not find that of the real root.
 	s.laptop.WriteFile("/etc/passwd", []byte("root:*:0:0::/tmp:/bin/sh\n"), 0o644)
 	s.laptop.WriteFile("/etc/ssh/ssh_config", nil, 0o644)
-	address, port, _ := net.SplitHostPort(entrance)
+	address, port, _ := net.SplitHostPort(at)
 	s.laptop.WriteFile("/tmp/.ssh/config", fmt.Appendf(nil, "Host %s\nHostName %s\nPort %s\nUser pi\nHostKeyAlias %[1]s\n",
 		SSHHost, address, port), 0o600)
 	userKey := s.f.Must(s.laptop, "sh", "-c", keygen, "sh", "/tmp/.ssh/id_ed25519")
