@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/etcdserver"
@@ -105,22 +104,6 @@ func (c *Client) UpdatePeerURL(ctx context.Context, id, peerURL string) error {
 	return c.change(ctx, "update peer url of", id, func(ctx context.Context, n uint64) error {
 		_, err := c.c.MemberUpdate(ctx, n, []string{peerURL})
 		return err
-	})
-}
-
-// MoveLeader asks the leader, which is the member behind clientURL, to hand over
-// to the voter id, and waits until it has.
-func (c *Client) MoveLeader(ctx context.Context, clientURL, id string) error {
-	return c.change(ctx, "move leadership to", id, func(ctx context.Context, n uint64) error {
-		// Only the leader takes this call, and the client's own connection goes to
-		// whichever member answers.
-		conn, err := c.c.Dial(clientURL)
-		if err != nil {
-			return err
-		}
-		defer conn.Close()
-		_, err = pb.NewMaintenanceClient(conn).MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: n})
-		return clientv3.ContextError(ctx, err)
 	})
 }
 

@@ -120,6 +120,7 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	cfg.GRPCAdditionalServerOptions = slices.Concat(database.options(), clients.options(), access.options(),
 		users.Options(), separateCallers(), denials.options(), gate.Options(), pages.options(), peers.options(),
 		calls.Options(), []grpc.ServerOption{grpc.NumStreamWorkers(callWorkers)})
+	cfg.ServiceRegister = outlastClose
 	if c.Gateway {
 		cfg.UserHandlers = memlimit.LimitJSON(int64(cfg.MaxRequestBytes))
 	}
@@ -220,7 +221,7 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 		return r.stopped(CodeStartError, unsupportedEtcd(err))
 	}
 	go bound.Run(e.Server, private.Log)
-	h := hooks{PrivateFields: private, pages: pages,
+	h := hooks{PrivateFields: private, pages: pages, calls: database,
 		history: &historyWatch{guard: guard, dir: c.Dir, reported: eras.Own},
 		verify: func() {
 			if err := cmp.Or(guard.Verify(), bound.Verify(e.Server)); err != nil {
@@ -230,10 +231,11 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	return superviseServer(ctx, c, e, clients, load, h, access.open, seen.haveLog, r, lg)
 }
 
-// hooks are a running server's private fields, the readers of its log lines, and the guard of its page size.
+// hooks are a running server's private fields, the readers of its log lines, and its guards.
 type hooks struct {
 	embedded.PrivateFields
 	pages   *pageSizeGuard
+	calls   *stopGuard
 	history *historyWatch
 	verify  func() // ends the process if a reader has missed a line
 }
@@ -258,7 +260,7 @@ func superviseServer(ctx context.Context, c Config, e *embed.Etcd, clients *clie
 	// The agent never repeats a first start that was reported, so the log must have the founders by then.
 	for !haveLog && c.State == embed.ClusterStateFlagNew && syncedIndex() == 0 {
 		if h.verify(); !waited(ctx, e, time.After(2*time.Millisecond)) {
-			return awaitExit(ctx, e, r, lg, nil, serving, func() {})
+			return awaitExit(ctx, e, h.calls, r, lg, nil, serving, func() {})
 		}
 	}
 	list := serverMembers(e.Server)
@@ -288,22 +290,23 @@ func superviseServer(ctx context.Context, c Config, e *embed.Etcd, clients *clie
 		r.send(message{Event: EventReady, Member: member, Cluster: cluster})
 		close(readyReported)
 	}
-	return awaitExit(ctx, e, r, lg, intact, serving, reportReady)
+	return awaitExit(ctx, e, h.calls, r, lg, intact, serving, reportReady)
 }
 
 // awaitExit waits until serving is closed, reports that the server is ready, and waits for its end, or for
 // the news on intact that its data differs from its peers'.
-func awaitExit(ctx context.Context, e *embed.Etcd, r *reporter, lg *zap.Logger, intact <-chan error,
+func awaitExit(ctx context.Context, e *embed.Etcd, calls *stopGuard, r *reporter, lg *zap.Logger, intact <-chan error,
 	serving <-chan struct{}, reportReady func()) int {
-	// Before it is ready, a server has no leadership to hand over; and embed's
-	// Close would not return (etcd issue 9533), so it is never called.
-	stop := e.Server.HardStop
+	// Before it is ready, a server has no clients, and no leadership to hand over.
+	drain, stop := func() {}, e.Server.HardStop
 	for {
 		select {
 		case <-serving:
-			serving, stop = nil, e.Server.Stop
+			serving = nil
+			drain, stop = func() { drainClients(e, calls) }, e.Server.Stop
 			reportReady()
 		case <-ctx.Done():
+			drain()
 			if !within(stopLimit, stop) {
 				lg.Warn("etcd took too long to stop, and is exiting without a clean shutdown. No committed writes "+
 					"are lost, and no action is needed", zap.Duration("limit", stopLimit))
@@ -332,8 +335,7 @@ func awaitExit(ctx context.Context, e *embed.Etcd, r *reporter, lg *zap.Logger, 
 
 const stoppedWords = "etcd stopped because its member was removed from the cluster"
 
-// within runs f and says whether it returned in time. If not, the process is
-// about to end, and f's goroutine with it.
+// within runs f and says whether it returned in time. If not, f goes on in the background.
 func within(limit time.Duration, f func()) bool {
 	done := make(chan struct{})
 	go func() {

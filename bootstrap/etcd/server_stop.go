@@ -12,7 +12,7 @@ import (
 )
 
 // stopGuard keeps clients' calls off a database that etcd has closed, where each would panic. A stock etcd first stops
-// its gRPC servers in embed's Close, which the child cannot use; see awaitExit.
+// its gRPC servers, which the child leaves running; see drainClients.
 type stopGuard struct {
 	calls    sync.RWMutex // each call reads; a stopping server takes it for good
 	stopping context.Context
@@ -33,6 +33,15 @@ func (c *stopGuard) attach(s *etcdserver.EtcdServer) {
 		c.stop() // a call that waits for raft would wait until the database is closed
 		c.calls.Lock()
 	})
+}
+
+// idle reports whether no call is under way.
+func (c *stopGuard) idle() bool {
+	if !c.calls.TryLock() {
+		return false
+	}
+	c.calls.Unlock()
+	return true
 }
 
 func (c *stopGuard) options() []grpc.ServerOption {

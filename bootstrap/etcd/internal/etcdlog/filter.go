@@ -161,12 +161,13 @@ func (r *Filter) LastWords() (words string, crashed bool) {
 
 // displayLevel returns the level at which the parent logs a line from etcd. Info becomes debug, because a start alone
 // has eighty lines, and so do warnings that indicate no fault. During a requested stop all warnings become debug,
-// because the connections to peers close one by one.
+// because the connections to peers close one by one, and so does etcd's error about its closed client port.
 func displayLevel(level zerolog.Level, text string, p Phase) zerolog.Level {
 	switch {
 	case level == zerolog.InfoLevel:
 		return zerolog.DebugLevel
 	case level == zerolog.WarnLevel && p == Ending,
+		level == zerolog.ErrorLevel && p == Ending && strings.Contains(text, "setting up serving from embedded etcd failed"),
 		level <= zerolog.ErrorLevel && ContainsAny(alwaysNoise, text),
 		level == zerolog.WarnLevel && p == Starting && ContainsAny(startNoise, text):
 		return min(level, zerolog.DebugLevel)

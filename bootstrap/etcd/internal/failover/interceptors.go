@@ -49,6 +49,9 @@ func (f *Tracker) Unary(ctx context.Context, request any, info *grpc.UnaryServer
 		switch {
 		case err == nil || ctx.Err() != nil:
 			return response, err
+		case info.FullMethod == pb.Maintenance_MoveLeader_FullMethodName && asksForPause(ctx, err):
+			f.pause(ctx)
+			return nil, err
 		case kind.resendable() && usersChanged(err):
 		case kind.resendable() && proposalDropped(err) && drops < maxDrops:
 			drops++

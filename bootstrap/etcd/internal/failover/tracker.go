@@ -3,6 +3,7 @@ package failover
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -22,6 +23,8 @@ type Tracker struct {
 	waiting map[*waitingCall]time.Time // when each turned to the leader
 	asleep  bool                       // Run waits for wake
 	wake    chan struct{}
+	resumed <-chan struct{}        // closed at the end of the last pause; nil: there is none
+	member  atomic.Pointer[Member] // nil before Run
 }
 
 // waitingCall is a call that depends on the leader.
@@ -66,15 +69,18 @@ func New() *Tracker {
 	return &Tracker{waiting: map[*waitingCall]time.Time{}, wake: make(chan struct{}, 1)}
 }
 
-// add notes that a call turns to the leader now, unless ctx shows that the call is over.
+// add notes that a call turns to the leader now, unless ctx shows that the call is over. During a pause, all calls but
+// those about leases wait here.
 func (f *Tracker) add(ctx context.Context, c *waitingCall) {
-	now := time.Now()
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if c.kind != leaseCall {
+		f.awaitResumption(ctx)
+	}
 	if ctx.Err() != nil {
 		return
 	}
-	f.waiting[c] = now
+	f.waiting[c] = time.Now()
 	if f.asleep {
 		f.asleep = false
 		select {
@@ -94,6 +100,7 @@ func (f *Tracker) remove(c *waitingCall) error {
 
 // Run sweeps after each change of the leader, and twice per election timeout while calls wait, until ctx ends.
 func (f *Tracker) Run(ctx context.Context, m Member) {
+	f.member.Store(&m)
 	var elected time.Time
 	for changed := m.leaderChanged(); ; {
 		if f.fallAsleep() {
