@@ -94,7 +94,7 @@ func decideRunning(s State) Action {
 				plain.Count(len(stray), "member"))}
 	case s.catchesUp(s.Disk.Member) && (s.Disk.Intent.Do != IntentLeave || s.Etcd.Quorum != QuorumHeld):
 		return catchUp(s, row)
-	case lasts(s.Leaderless, s.Now, lostAfter):
+	case LongLeaderless(s):
 		if a, ok := secondVoterByHand(s); ok {
 			return a
 		}
@@ -173,3 +173,6 @@ func runsWithQuorum(row Row, role, more string) Action {
 // WhyUnanswered returns the reason of an action for a report whose own read no quorum has answered. etcd keeps its
 // leader for an election timeout or two after the quorum has gone.
 func WhyUnanswered(a Action) string { return cmp.Or(a.Unanswered, a.Why) }
+
+// LongLeaderless reports whether this board's member has had no leader for longer than a few elections take.
+func LongLeaderless(s State) bool { return lasts(s.Leaderless, s.Now, lostAfter) }

@@ -38,7 +38,6 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 	lagging := catchUpWatch{dir: c.Dir}
 	space := newSpaceWatch(c.Dir, quota(c.QuotaBytes, strconv.IntSize), h.pages, r)
 	link := congestionWatch{peerURL: cmp.Or(c.ListenPeerURL, c.PeerURL), log: h.Log}
-	announcements := announcementRepeater{log: h.Log}
 	every := pollEvery
 	timer := time.NewTimer(every)
 	defer timer.Stop()
@@ -53,7 +52,6 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 		select {
 		case <-glance:
 			peers.pollLearners(e.Server, r)
-			announcements.poll(ctx, e.Server)
 			continue
 		case <-ctx.Done():
 			return
@@ -80,7 +78,6 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 			continue
 		}
 		peers.poll(e.Server, r)
-		announcements.poll(ctx, e.Server)
 		link.poll(e.Server, peers.reported, r)
 		space.poll(e.Server, r, load.poll(r))
 		access.poll(e.Server, r)

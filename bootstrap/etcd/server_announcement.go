@@ -2,63 +2,50 @@ package etcd
 
 import (
 	"context"
-	"math"
-	"slices"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/membershippb"
 	"go.etcd.io/etcd/server/v3/etcdserver"
 	"go.etcd.io/raft/v3/raftpb"
-	"go.etcd.io/raft/v3/tracker"
 	"google.golang.org/protobuf/proto"
-
-	"muster/bootstrap/etcd/internal/embedded"
 )
 
-// largestAnnouncement is generous for a name and a URL. Larger entries are not worth decoding.
-const largestAnnouncement = 1024
-
-// announcementRepeater lets a new member serve clients without waiting for etcd's request timeout of 7 s.
+// repeatAnnouncement lets a starting member serve clients without waiting for etcd's request timeout of 7 s.
 //
-// A starting member proposes an entry with its name and client URL, and is ready once it has applied that entry. The
-// leader often applies it first, and then includes it in the database that it sends. The member never sees the entry,
-// and waits in vain (etcd v3.7.5 server/etcdserver/server.go, publishV3). So the leader proposes the same entry again.
-// It changes nothing, and ends the wait.
-//
-// Only learners get this help. A voter may be restarting at another address, and its old announcement could overwrite
-// the new one.
-type announcementRepeater struct {
-	log      embedded.RaftLog
-	repeated uint64 // the learner that was helped last; there is one at a time
+// A starting member proposes an entry with its name and client URL, and is ready once it has applied that entry (etcd
+// v3.7.5 server/etcdserver/server.go, publishV3). A member that needs the leader's database often never sees the entry.
+// Either the database already contains it, or loading the database closes the connection that carries the proposal. So
+// the member proposes the same entry again, at growing intervals, until it is ready or etcd itself repeats it.
+func repeatAnnouncement(ctx context.Context, s *etcdserver.EtcdServer) {
+	ctx, cancel := context.WithTimeout(ctx, s.Cfg.ReqTimeout())
+	defer cancel()
+	self := uint64(s.MemberID())
+	for pause := time.Duration(s.Cfg.TickMs) * time.Millisecond; ; {
+		select {
+		case <-s.ReadyNotify():
+			return
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+		if s.Leader() == 0 {
+			continue // raft still holds the first proposal back
+		}
+		data, err := proto.Marshal(&pb.InternalRaftRequest{
+			Header: &pb.RequestHeader{ID: firstRequestID(s.NextRequestID())},
+			ClusterMemberAttrSet: &membershippb.ClusterMemberAttrSetRequest{Member_ID: self,
+				MemberAttributes: &membershippb.Attributes{Name: s.Cfg.Name, ClientUrls: s.Cfg.ClientURLs.StringSlice()}}})
+		if err != nil {
+			return
+		}
+		// If this fails too, the next round or etcd's timeout follows.
+		_ = s.Process(ctx, &raftpb.Message{Type: raftpb.MsgProp.Enum(), From: &self, To: &self,
+			Entries: []*raftpb.Entry{{Data: data}}})
+		pause *= 2
+	}
 }
 
-func (a *announcementRepeater) poll(ctx context.Context, s *etcdserver.EtcdServer) {
-	if a.log.Transfers.Load() == 0 {
-		return
-	}
-	leader, peers := leaderView(s)
-	for id, p := range peers {
-		if !p.IsLearner || p.State != tracker.StateReplicate || id == a.repeated {
-			continue
-		}
-		a.repeated = id
-		if data := lastAnnouncement(a.log.Between(0, math.MaxUint64), id); data != nil {
-			// If this fails, the learner repeats the announcement itself after its timeout.
-			go s.Process(ctx, &raftpb.Message{Type: raftpb.MsgProp.Enum(), From: &leader, To: &leader,
-				Entries: []*raftpb.Entry{{Data: data}}})
-		}
-	}
-}
-
-// lastAnnouncement returns the data of the newest entry in which a member announces itself, or nil.
-func lastAnnouncement(entries []*raftpb.Entry, member uint64) []byte {
-	for _, e := range slices.Backward(entries) {
-		if e.GetType() != raftpb.EntryNormal || len(e.GetData()) > largestAnnouncement {
-			continue
-		}
-		var request pb.InternalRaftRequest
-		if proto.Unmarshal(e.GetData(), &request) == nil && request.GetClusterMemberAttrSet().GetMember_ID() == member {
-			return e.GetData()
-		}
-	}
-	return nil
-}
+// firstRequestID returns the ID of a server's first request, which is its announcement, from one of the next 254. The
+// lowest byte of an ID counts the requests (etcd v3.7.5 pkg/idutil/id.go).
+func firstRequestID(later uint64) uint64 { return later&^0xff + 1 }

@@ -14,6 +14,9 @@ import (
 // without failing a call. It then waits for watches, which never end, so nobody waits for it to return. It must not be
 // called before the server is ready (etcd-io/etcd#9533).
 func drainClients(e *embed.Etcd, calls *stopGuard) {
+	if e.Server.Leader() == 0 {
+		return // no call would finish
+	}
 	// The heartbeat follows the speed of the fleet's disks and links.
 	heartbeat := min(time.Duration(e.Config().TickMs)*time.Millisecond, time.Second)
 	go e.Close()

@@ -64,10 +64,7 @@ func campaignEarly(ctx context.Context, c Config, e *embed.Etcd) {
 		return
 	}
 	place, others := candidates(serverMembers(e.Server), bootstrap.FormatID(uint64(e.Server.MemberID())))
-	if len(others) == 0 {
-		return // etcd elects a single voter at once
-	}
-	if !awaitQuorum(ctx, c, e.Server, others) {
+	if place < 0 || !awaitQuorum(ctx, c, e.Server, others) {
 		return
 	}
 	slot := time.Duration(candidacyTicks*int(e.Config().TickMs)) * time.Millisecond
@@ -138,13 +135,13 @@ func awaitQuorum(ctx context.Context, c Config, s *etcdserver.EtcdServer, others
 }
 
 // candidates returns a member's position in the campaign order, and the peer URLs of the other voters. The order is by
-// peer URL, so the founder that starts first also campaigns first. others is empty if self is not a voter.
+// peer URL, so the founder that starts first also campaigns first. place is -1 if self is not a voter.
 func candidates(list []Member, self string) (place int, others []string) {
 	voters := slices.DeleteFunc(slices.Clone(list), func(m Member) bool { return m.Learner || len(m.PeerURLs) == 0 })
 	slices.SortFunc(voters, func(a, b Member) int { return slices.Compare(a.PeerURLs, b.PeerURLs) })
 	place = slices.IndexFunc(voters, func(m Member) bool { return m.ID == self })
 	if place < 0 {
-		return 0, nil
+		return -1, nil
 	}
 	for i, m := range voters {
 		if i != place {

@@ -43,19 +43,22 @@ func unhurried(cs []Config) []Config {
 }
 
 // TestFirstElectionDoesNotWaitForATimeout founds a cluster, and starts it again after a power cut. etcd by itself
-// hurries only where there are more than two members (v3.7.5 server/etcdserver/server.go, adjustTicks).
+// does not hurry with two members, and a single one still waits for the random part of its timeout (v3.7.5
+// server/etcdserver/server.go, adjustTicks). So that case is repeated.
 func TestFirstElectionDoesNotWaitForATimeout(t *testing.T) {
 	t.Parallel()
-	cs := unhurried(members(t, 2, certificates(t)))
-	for _, start := range []string{"founding", "after a power cut"} {
-		begun := time.Now()
-		children, _ := spawnAll(t, cs)
-		if took := time.Since(begun); took >= cs[0].Election/2 {
-			t.Errorf("%s: a leader after %v", start, took)
-		}
-		for i, ch := range children {
-			kill(t, ch)
-			cs[i] = restarted(cs[i])
+	for voters, starts := range map[int]int{1: 6, 2: 2} {
+		cs := unhurried(members(t, voters, certificates(t)))
+		for start := range starts {
+			begun := time.Now()
+			children, _ := spawnAll(t, cs)
+			if took := time.Since(begun); took >= cs[0].Election/2 {
+				t.Fatalf("start %d of %d voters: a leader after %v", start+1, voters, took)
+			}
+			for i, ch := range children {
+				kill(t, ch)
+				cs[i] = restarted(cs[i])
+			}
 		}
 	}
 }
@@ -107,9 +110,9 @@ func TestCandidates(t *testing.T) {
 			[]string{"http://10.0.0.2:2380", "http://10.0.0.3:2380"}},
 		{"the others after it", []Member{a, b, c}, "a", 2, []string{"http://10.0.0.1:2380", "http://10.0.0.2:2380"}},
 		{"learners do not vote", []Member{a, learner, b}, "a", 1, []string{"http://10.0.0.1:2380"}},
-		{"nor do they stand", []Member{a, learner, b}, "d", 0, nil},
+		{"nor do they stand", []Member{a, learner, b}, "d", -1, nil},
 		{"alone", []Member{a}, "a", 0, nil},
-		{"not listed", []Member{b, c}, "a", 0, nil},
+		{"not listed", []Member{b, c}, "a", -1, nil},
 	} {
 		if place, others := candidates(tt.list, tt.self); place != tt.place || !slices.Equal(others, tt.others) {
 			t.Errorf("%s: place %d, others %q; want %d, %q", tt.name, place, others, tt.place, tt.others)

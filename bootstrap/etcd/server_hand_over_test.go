@@ -2,12 +2,14 @@ package etcd
 
 import (
 	"context"
+	"crypto/x509"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
 )
 
 // patientMembers are three members with TLS, whose raft timing leaves a busy machine enough time for each step.
@@ -72,6 +74,41 @@ func TestHandOverFailsNoWrite(t *testing.T) {
 		leader = successor
 	}
 	flows()
+}
+
+// TestOnlyRootPausesWrites asks a follower for a pause, and never ends the request.
+func TestOnlyRootPausesWrites(t *testing.T) {
+	t.Parallel()
+	a := newAuthority(t)
+	board, _ := a.board(t)
+	root, _ := a.issue(t, RootUser, &x509.Certificate{})
+	cs := unhurried(members(t, 2, board))
+	spawnAll(t, cs)
+	asOther := cs[1-awaitLeader(soon(t), t, dial(t, cs...), cs)]
+	asRoot := asOther
+	asRoot.Cert, asRoot.Key = root.Cert, root.Key
+	other, admin := dial(t, asOther), dial(t, asRoot)
+	enableAuth(t, admin.c)
+	put := func(limit time.Duration) error {
+		ctx, cancel := context.WithTimeout(t.Context(), limit)
+		defer cancel()
+		_, err := admin.c.Put(ctx, "key", "value")
+		return err
+	}
+
+	pauseWrites(t.Context(), []*grpc.ClientConn{other.c.ActiveConnection()}, bound)
+	if err := put(cs[0].Election / 2); err != nil {
+		t.Errorf("a user without the role root has paused the writes: %v", err)
+	}
+	pausing, resume := context.WithCancel(t.Context())
+	pauseWrites(pausing, []*grpc.ClientConn{admin.c.ActiveConnection()}, bound)
+	if put(time.Second) == nil {
+		t.Error("root has not paused the writes")
+	}
+	resume()
+	if err := put(cs[0].Election / 2); err != nil {
+		t.Errorf("the pause outlasts its request: %v", err)
+	}
 }
 
 // TestRequestedStopFailsNoWrite stops a follower under a client that knows all members. Its watch keeps the connections

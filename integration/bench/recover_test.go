@@ -26,15 +26,16 @@ const valueSize = 64 << 10
 func BenchmarkRecover(b *testing.B) {
 	rows := [][]string{{"database", "puts", "beside a snapshot", "ratio", "recover", "by hand", "ratio"}}
 	for _, megabytes := range []int{10, 500} {
-		r := recoverOnce(b, megabytes)
-		rows = append(rows, []string{fmt.Sprintf("%d MB", megabytes), inMicroseconds(r.quiet), inMicroseconds(r.beside),
-			ratioCell(r.beside, r.quiet), fmt.Sprintf("%.1f s", r.recovered.Seconds()),
-			fmt.Sprintf("%.1f s", r.byHand.Seconds()), ratioCell(r.recovered, r.byHand)})
+		b.Run(fmt.Sprint(megabytes), func(b *testing.B) {
+			r := recoverOnce(b, megabytes)
+			rows = append(rows, []string{fmt.Sprintf("%d MB", megabytes), inMicroseconds(r.quiet),
+				inMicroseconds(r.beside), ratioCell(r.beside, r.quiet), fmt.Sprintf("%.1f s", r.recovered.Seconds()),
+				fmt.Sprintf("%.1f s", r.byHand.Seconds()), ratioCell(r.recovered, r.byHand)})
+			b.ReportMetric(0, "ns/op")
+		})
 	}
-	b.Log("median of a put, alone and while a snapshot is taken; and the time until the first put after the quorum " +
-		"was lost:\n" +
-		table(rows...))
-	b.ReportMetric(0, "ns/op")
+	fmt.Printf("median of a put, alone and while a snapshot is taken; and the time until the first put after the "+
+		"quorum was lost:\n%s\n", table(rows...))
 }
 
 func inMicroseconds(d time.Duration) string { return fmt.Sprintf("%d µs", d.Microseconds()) }
@@ -82,10 +83,11 @@ func recoverOnce(b *testing.B, megabytes int) (r recovery) {
 		}
 		return nil
 	})
-	begun := time.Now()
+	logged, begun := f.Logged(), time.Now()
 	go left.Exec(b.Context(), "agent", "recover", "--yes")
 	client.SetEndpoints(fleet.ClientURLs([]*boards.Board{left})...)
 	r.recovered = untilPut(b, client, begun)
+	keepLogs(f, fmt.Sprint("recover-", megabytes), f.LogsSince(logged))
 	r.byHand = restoreByHand(b, f, c.Standbys[0], file)
 	return r
 }

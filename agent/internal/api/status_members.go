@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -82,6 +83,10 @@ func (v *View) queryCluster(ctx context.Context, cache *clientCache) clusterAnsw
 	if err != nil {
 		return clusterAnswer{}
 	}
+	if v.staysLeaderless(ctx, c) {
+		c.Close()
+		return clusterAnswer{}
+	}
 	answer := askCluster(ctx, c, t.Cluster, statusTimeout)
 	if !answer.quorum {
 		c.Close()
@@ -89,6 +94,18 @@ func (v *View) queryCluster(ctx context.Context, cache *clientCache) clusterAnsw
 	}
 	cache.put(t, c)
 	return answer
+}
+
+// staysLeaderless reports whether this board's member is the only one to ask, has lost its quorum, and still has no
+// leader. A read would then only wait for its timeout, and delay each command during the outage.
+func (v *View) staysLeaderless(ctx context.Context, c *etcd.Client) bool {
+	if !bootstrap.LongLeaderless(v.State) || !slices.Equal(v.Target.Endpoints, []string{v.Target.Local}) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
+	defer cancel()
+	s, err := c.Status(ctx, v.Target.Local)
+	return err == nil && s.Leader == ""
 }
 
 // askCluster reads the member list within limit, and then each member's status.
