@@ -97,14 +97,16 @@ func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others
 		switch {
 		case p.Space&bootstrap.SignDefragmenting != 0:
 			busy = append(busy, host(p.ClientURL))
-		case p.Restarts || p.State == bootstrap.Leave:
+		case p.State == bootstrap.Leave:
 			m.Leaving = append(m.Leaving, host(p.ClientURL))
+		case p.Restarts:
+			m.Restarting = append(m.Restarting, host(p.ClientURL))
 		default:
 			m.Others = append(m.Others, host(p.ClientURL))
 		}
 	}
 	// A member that defragments answers nobody, so its clients wait for it only if there is no other.
-	switch alone := len(m.Others)+len(m.Leaving) == 0; {
+	switch alone := len(m.Others)+len(m.Leaving)+len(m.Restarting) == 0; {
 	case alone && m.Own == "":
 		m.Others = busy
 	case !alone && s.Space.Defragmenting:

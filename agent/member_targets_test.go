@@ -29,7 +29,7 @@ func TestClientsGoWhereTheyAreServed(t *testing.T) {
 		want   endpoint.Members
 	}{
 		"a healthy member":              {func(*bootstrap.Peer) {}, others},
-		"one that restarts soon":        {func(p *bootstrap.Peer) { p.Restarts = true }, leaving},
+		"one that restarts soon":        {func(p *bootstrap.Peer) { p.Restarts = true }, endpoint.Members{Restarting: []string{at}}},
 		"one that leaves the cluster":   {func(p *bootstrap.Peer) { p.State = bootstrap.Leave }, leaving},
 		"one that is not seen":          {func(p *bootstrap.Peer) { p.Alive = false }, none},
 		"one whose etcd is not running": {func(p *bootstrap.Peer) { p.Healthy = false }, none},
@@ -51,7 +51,7 @@ func TestClientsGoWhereTheyAreServed(t *testing.T) {
 		if !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
-		if known := len(c.want.Others)+len(c.want.Leaving) > 0; known != (len(urls) == 1) {
+		if known := len(c.want.Others)+len(c.want.Leaving)+len(c.want.Restarting) > 0; known != (len(urls) == 1) {
 			t.Errorf("%s: the agent itself asks %q", name, urls)
 		}
 	}

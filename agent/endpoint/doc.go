@@ -27,7 +27,7 @@
 //     this board no longer has;
 //   - when its member has been unhealthy for three election timeouts and a healthy member accepts connections, so
 //     that an election alone closes nothing;
-//   - when its member is about to stop or restart;
+//   - when its member is about to be removed, or to restart without TLS (with TLS, the member sends its clients away);
 //   - when this board's own member has been healthy again for ten seconds.
 //
 // A member whose board has been silent is tried last for ten seconds, because gossip shows it healthy for a while.
@@ -37,8 +37,8 @@
 // A new connection first gets 200 ms for the request that follows its handshake.
 //
 // The proxy cannot read the encrypted requests, so it considers a connection idle when the member has sent the last
-// bytes. That is wrong if those bytes were an event of a watch, the response to another request, or HTTP/2's
-// acknowledgement of a large request. The request that is still in progress then fails with Unavailable.
+// message. That is wrong if it was an event of a watch or the response to another request, or if the client begins a
+// request at that very moment. The request then fails with Unavailable.
 //
 // # Dead boards
 //

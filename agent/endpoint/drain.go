@@ -59,7 +59,7 @@ func (e *Proxy) closeWhenIdle(leaving []*relay, must bool) {
 	}
 }
 
-// Leave drains the clients of this board's own member before that member stops, provided that other members can serve
+// Leave moves the clients of this board's own member before that member stops, provided that other members can serve
 // them. It returns after drainTimeout at most.
 func (e *Proxy) Leave() {
 	e.mu.Lock()
@@ -68,8 +68,12 @@ func (e *Proxy) Leave() {
 		e.mu.Unlock()
 		return
 	}
-	delete(e.served, own)
 	e.aimAt("", e.others)
+	if e.MembersDrain {
+		e.mu.Unlock()
+		return
+	}
+	delete(e.served, own)
 	moved := e.drain(func(r *relay) bool { return r.backend == own }, true)
 	e.mu.Unlock()
 	<-moved

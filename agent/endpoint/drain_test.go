@@ -125,16 +125,58 @@ func TestLeavesAMemberThatWillRestart(t *testing.T) {
 	stays, _ := member(t, "stays")
 	e.Aim(Members{Others: []string{soon}}, time.Minute)
 	_, c := says(t, e)
-	e.Aim(Members{Leaving: []string{soon}}, time.Minute)
+	e.Aim(Members{Restarting: []string{soon}}, time.Minute)
 	io.WriteString(c, "still\n")
 	if line, err := bufio.NewReader(c).ReadString('\n'); line != "still\n" {
 		t.Fatalf("there is no other one: echo %q, %v", line, err)
 	}
-	e.Aim(Members{Others: []string{stays}, Leaving: []string{soon}}, time.Minute)
+	e.Aim(Members{Others: []string{stays}, Restarting: []string{soon}}, time.Minute)
 	mustEndSoon(t, c)
 	for range 5 {
 		if got, _ := says(t, e); got != "stays\n" {
 			t.Errorf("went to %q", got)
+		}
+	}
+}
+
+// A member with TLS tells its clients to go before a restart, but not before its removal.
+func TestLeavesTheDrainingToMembersThatDoIt(t *testing.T) {
+	e := startEndpoint(t)
+	e.mu.Lock()
+	e.MembersDrain = true
+	e.mu.Unlock()
+	own, _ := member(t, "own")
+	stays, _ := member(t, "stays")
+	e.Aim(Members{Own: own, Others: []string{stays}}, time.Minute)
+	_, c := says(t, e)
+	e.Leave()
+	if got, _ := says(t, e); got != "stays\n" {
+		t.Errorf("a new client went to %q", got)
+	}
+	e.Aim(Members{Others: []string{stays}, Restarting: []string{own}}, time.Minute)
+	mustStay(t, c)
+	e.Aim(Members{Others: []string{stays}, Leaving: []string{own}}, time.Minute)
+	mustEndSoon(t, c)
+}
+
+// An idle gRPC client has often sent the last bytes, which are a window update. It must not hold up a restart.
+func TestSignalsAreNoRequests(t *testing.T) {
+	record := func(payload int) []byte { return append([]byte{23, 3, 3}, make([]byte, 19+payload)...) }
+	r := &relay{client: new(net.TCPConn), member: new(net.TCPConn), recordLatency: func(string, time.Duration) {}}
+	for _, step := range []struct {
+		what  string
+		from  *net.TCPConn
+		data  []byte
+		asked bool
+	}{
+		{"a small request", r.client, record(37), true},
+		{"the answer to an earlier ping", r.member, record(17), true},
+		{"the response", r.member, record(60), false},
+		{"a window update and a ping", r.client, record(30), false},
+		{"a request without TLS", r.client, []byte("who?\n"), true},
+	} {
+		if r.heard(step.from, step.data); r.asked.Load() != step.asked {
+			t.Errorf("after %s, asked is %v", step.what, !step.asked)
 		}
 	}
 }

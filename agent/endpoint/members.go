@@ -19,8 +19,10 @@ const (
 type Members struct {
 	Own     string   // this board's; "" if it has none that is well
 	Others  []string // on other boards
-	Leaving []string // about to end: they count where there are no others
-	Foreign []string // members of other clusters: they get no client, whoever served at their address before
+	Leaving []string // about to be removed: they count where there are no others
+	// Restarting are about to stop on request. They also count where there are no others.
+	Restarting []string
+	Foreign    []string // members of other clusters: they get no client, whoever served at their address before
 	// LastResort are the cluster's other running voters, this board's own first. They have no leader, or are unhealthy
 	// in another way, and get a client only if no healthy member accepts it.
 	LastResort []string
@@ -47,7 +49,8 @@ func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 	maps.DeleteFunc(e.latencies, func(_ string, g latency) bool { return now.Sub(g.at) >= latencyMaxAge })
 	maps.DeleteFunc(e.silent, func(_ string, at time.Time) bool { return now.Sub(at) >= silenceMaxAge })
 	if len(to.Others) == 0 {
-		to.Others, to.Leaving = to.Leaving, nil
+		to.Others = slices.Concat(to.Leaving, to.Restarting)
+		to.Leaving, to.Restarting = nil, nil
 	}
 	e.aimAt(to.Own, to.Others)
 	e.lastResort = slices.DeleteFunc(slices.Clone(to.LastResort), to.foreign)
@@ -64,7 +67,7 @@ func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 		}
 		return false
 	}
-	well := slices.Concat(to.Others, to.Leaving)
+	well := slices.Concat(to.Others, to.Leaving, to.Restarting)
 	if to.Own != "" {
 		well = append(well, to.Own)
 	}
@@ -80,7 +83,9 @@ func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 		return !missing.IsZero() && now.Sub(missing) >= patience
 	})
 	missing = e.dropMissing(well)
-	e.drain(func(r *relay) bool { return slices.Contains(to.Leaving, r.backend) }, false)
+	e.drain(func(r *relay) bool {
+		return slices.Contains(to.Leaving, r.backend) || !e.MembersDrain && slices.Contains(to.Restarting, r.backend)
+	}, false)
 	if to.Own != "" && now.Sub(e.homeSince) > homeAfter {
 		e.homeSince = now
 		e.drain(func(r *relay) bool { return r.backend != to.Own }, false)

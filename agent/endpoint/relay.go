@@ -148,7 +148,7 @@ func (r *relay) pipe(to, from *net.TCPConn) {
 	for data := (arrival{buffers: r.buffers}); err == nil; {
 		failed := from
 		if err = data.await(raw); err == nil {
-			r.heard(from, data.n)
+			r.heard(from, (*data.buffer)[:data.n])
 			failed, err = to, send(to, (*data.buffer)[:data.n])
 		}
 		if err != nil && failed != r.client && unanswered(err) {
@@ -170,9 +170,11 @@ func (r *relay) pipe(to, from *net.TCPConn) {
 }
 
 // heard records which side has sent data, and counts an exchange whenever the side changes. The client sends first.
-func (r *relay) heard(from *net.TCPConn, bytes int) {
-	r.asked.Store(from == r.client)
-	r.carried.Add(int64(bytes))
+func (r *relay) heard(from *net.TCPConn, data []byte) {
+	if !onlySignals(data) {
+		r.asked.Store(from == r.client)
+	}
+	r.carried.Add(int64(len(data)))
 	n := r.exchanges.Load()
 	if n >= acquainted || (n%2 == 0) != (from == r.client) {
 		return
@@ -184,6 +186,13 @@ func (r *relay) heard(from *net.TCPConn, bytes int) {
 		r.recordLatency(r.backend, time.Since(r.spokeAt))
 	}
 	r.exchanges.Store(n + 1) // no race: only the side that is due to send stores it
+}
+
+// onlySignals reports whether data is a TLS record that is too short for a request or a response. gRPC follows most
+// responses with a window update and a ping, and the ping's answer may come after the next request.
+func onlySignals(data []byte) bool {
+	const applicationData, recordOverhead, windowUpdate, ping = 23, 22, 13, 17
+	return data[0] == applicationData && len(data) <= recordOverhead+windowUpdate+ping
 }
 
 // arrival is what came over a connection. It borrows its buffer only once there is something to read, so that an idle

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/workload"
@@ -19,20 +18,21 @@ func BenchmarkHandOver(b *testing.B) {
 	f := fleet.NewAlone(b, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	clients := []struct {
-		name string
-		dial workload.Dial
-		urls func(fleet.Roles) []string
+		name  string
+		route func() (workload.Dial, []string)
 	}{
-		{"all voters", f.Dial, func(c fleet.Roles) []string { return fleet.ClientURLs(c.Voters) }},
-		{"a follower", f.Dial, func(c fleet.Roles) []string { return fleet.ClientURLs(c.Followers[:1]) }},
-		{"a standby's endpoint", c.Standbys[0].Dial, func(fleet.Roles) []string { return []string{localEndpoint} }},
+		{"all voters", func() (workload.Dial, []string) { return f.Dial, fleet.ClientURLs(c.Voters) }},
+		{"a follower", func() (workload.Dial, []string) { return f.Dial, fleet.ClientURLs(c.Followers[:1]) }},
+		{"a standby's endpoint", func() (workload.Dial, []string) { return c.Standbys[0].Dial, []string{localEndpoint} }},
+		{"the leader's endpoint", func() (workload.Dial, []string) { return c.Leader.Dial, []string{localEndpoint} }},
 	}
 	gaps, failed, puts := make([][]time.Duration, len(clients)), make([]int, len(clients)), make([]int, len(clients))
-	for range rounds {
+	for round := range rounds {
 		c = f.AwaitRoles("whole", f.Boards(), outside.Settled(3, 1))
 		var writers []*fleet.Writer
 		for _, client := range clients {
-			etcd, err := workload.Client(b.Context(), client.dial, f.TLSOf(c.Leader), waitLimit, client.urls(c))
+			dial, urls := client.route()
+			etcd, err := workload.Client(b.Context(), dial, f.TLSOf(c.Leader), waitLimit, urls)
 			if err != nil {
 				b.Fatal(err)
 			}
@@ -40,11 +40,17 @@ func BenchmarkHandOver(b *testing.B) {
 			f.Eventually("writes flow", w.Reaches(fleet.Flow))
 			writers = append(writers, w)
 		}
-		restartAndWait(f, c.Leader)
+		logged := f.Logged()
+		f.Must(c.Leader, "agent", "service", "restart")
+		f.Await("whole again", f.Boards(), outside.Settled(3, 1))
+		keepLogs(f, fmt.Sprint("hand-over-", round), f.LogsSince(logged))
 		for i, w := range writers {
 			result := w.Stop()
 			gaps[i] = append(gaps[i], result.Gap)
 			failed[i] += result.Failed()
+			for _, failure := range result.Errors {
+				b.Logf("the client of %s: %s", clients[i].name, failure)
+			}
 			puts[i] += result.Acked + result.Failed()
 		}
 	}
@@ -55,10 +61,4 @@ func BenchmarkHandOver(b *testing.B) {
 	}
 	fmt.Printf("%d restarts of the leader\n%s\n", rounds, table(rows...))
 	b.ReportMetric(0, "ns/op")
-}
-
-func restartAndWait(f *fleet.Fleet, b *boards.Board) {
-	f.T.Helper()
-	f.Must(b, "agent", "service", "restart")
-	f.Await("whole again", f.Boards(), outside.Settled(3, 1))
 }
