@@ -181,8 +181,11 @@ func TestRemakeFromASnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	path, s := saved(t, c)
-	next := members(t, 1, TLSFiles{})[0]
-	revision, err := subprocess().Remake(soon(t), Remaking{Snapshot: path, Generation: 3, Server: next})
+	next := unhurried(members(t, 1, TLSFiles{}))[0]
+	// The temporary server has no entry to replay, and must not wait for an election timeout either.
+	prompt, cancel := context.WithTimeout(t.Context(), next.Election/2)
+	defer cancel()
+	revision, err := subprocess().Remake(prompt, Remaking{Snapshot: path, Generation: 3, Server: next})
 	if err != nil || revision != 2*Leap+s.Revision {
 		t.Fatalf("revision %d, %v", revision, err)
 	}

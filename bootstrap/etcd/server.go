@@ -270,7 +270,7 @@ func superviseServer(ctx context.Context, c Config, e *embed.Etcd, clients *clie
 	}
 	r.send(message{Event: EventStarted, Member: member, Cluster: cluster, Members: list})
 	h.history.poll(e.Server, r)
-	go campaignEarly(ctx, c, e) // nobody waits for it, as for the polls below
+	go campaignEarly(ctx, c, e, h.Log) // nobody waits for it, as for the polls below
 	go repeatAnnouncement(ctx, e.Server)
 	go defragmentOnRequest(ctx, e.Server, h.pages, lg)
 	go stepDownOnRequest(ctx, h.Transport)

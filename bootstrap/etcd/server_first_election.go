@@ -58,9 +58,11 @@ func awaitFirstMember(ctx context.Context, c Config) {
 //
 // Raft treats the campaign as an ordinary timeout and runs PreVote first. Members that hear from a leader refuse the
 // pre-vote, so a returning member does not disturb a working cluster.
-func campaignEarly(ctx context.Context, c Config, e *embed.Etcd) {
-	// After a power cut the database may list no member until the log is replayed.
-	if !reachesCommit(ctx, func(raft.Status) uint64 { return e.Server.AppliedIndex() }) {
+func campaignEarly(ctx context.Context, c Config, e *embed.Etcd, log embedded.RaftLog) {
+	// After a power cut the database may list no member until the log is replayed. The applied index stays 0 if there
+	// is nothing to replay, as after a recovery.
+	first, _ := log.Storage.FirstIndex() // MemoryStorage never fails here
+	if !reachesCommit(ctx, func(raft.Status) uint64 { return max(e.Server.AppliedIndex(), first-1) }) {
 		return
 	}
 	place, others := candidates(serverMembers(e.Server), bootstrap.FormatID(uint64(e.Server.MemberID())))
