@@ -173,6 +173,7 @@ func (g accessGate) settle(ctx context.Context, c Config, s *etcdserver.EtcdServ
 	case <-s.StoppingNotify():
 		return
 	}
+	leadersTurn := time.Now().Add(s.Cfg.ElectionTimeout())
 	for removed := false; c.Access != nil; {
 		facts, running := readAccess(s, c.CA != "")
 		if !running || ctx.Err() != nil {
@@ -184,6 +185,11 @@ func (g accessGate) settle(ctx context.Context, c Config, s *etcdserver.EtcdServ
 		}
 		if step == accessSettled {
 			break
+		}
+		// The founders all get here at once, and each would spend a tenth of a second or more on root's password.
+		if facts.unused && s.Leader() != s.MemberID() && time.Now().Before(leadersTurn) {
+			time.Sleep(2 * time.Millisecond)
+			continue
 		}
 		err := takeAccessStep(ctx, s, step, *c.Access, facts)
 		if removed = removed || err == nil; err != nil && !enabledMeanwhile(err) {
