@@ -25,8 +25,6 @@ const (
 	churnWindow = time.Minute
 	// recheckInterval is the polling interval while a change is in progress.
 	recheckInterval = 200 * time.Millisecond
-	// lookInterval is the polling interval while a founder listens for beacons, which is over after a fifth of a second.
-	lookInterval = 10 * time.Millisecond
 	// quorumReadWait is how long a stopped member that sees healthy members waits for the member list, counted from
 	// when its agent or its address came up. discoveryWait is how long it waits to see any peer. Both are short, so
 	// that a fleet does not wait for itself after a power cut.

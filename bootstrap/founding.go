@@ -114,7 +114,7 @@ func proposePlan(s State, able []Peer) Action {
 		return a
 	}
 	if s.Secret.Looks {
-		a.Again = lookInterval
+		a.Again = recheckInterval
 		return a
 	}
 	a.Do = Propose

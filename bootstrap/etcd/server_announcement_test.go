@@ -40,7 +40,7 @@ func TestReturningVoterIsReadyWithoutATimeout(t *testing.T) {
 	// A leader keeps its whole log for half a minute after it has sent a database, so each round needs a new cluster.
 	for round := range 2 {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {
-			cs := members(t, 3, certificates(t))
+			cs := patientMembers(t)
 			for i := range cs {
 				cs[i].BoardMemory = 256 << 20 // for a short log
 			}

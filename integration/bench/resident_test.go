@@ -61,13 +61,31 @@ func (r *resident) row(t *testing.T, kind string, n int) string {
 	if len(r.pids[kind]) != n {
 		t.Fatalf("%d processes are %q, want %d: %v", len(r.pids[kind]), kind, n, r.pids)
 	}
-	var most memory
+	return r.largest(t, kind).row(kind)
+}
+
+// together prints two kinds of processes that run the same program. Each counts the program's pages as resident, but
+// they are in memory only once.
+func (r *resident) together(t *testing.T, one, other string) string {
+	t.Helper()
+	a, b := r.largest(t, one), r.largest(t, other)
+	anonymous := a.anonymous + b.anonymous
+	program := max(a.resident-a.anonymous, b.resident-b.anonymous)
+	return memory{anonymous + program, anonymous}.row("both") + "   (the program's pages count once)"
+}
+
+func (r *resident) largest(t *testing.T, kind string) (most memory) {
+	t.Helper()
 	for _, pid := range r.pids[kind] {
 		if m := memoryOf(t, pid); m.resident > most.resident {
 			most = m
 		}
 	}
-	return fmt.Sprintf("  %-22s %6.1f MB   %6.1f MB", kind, megabytes(most.resident), megabytes(most.anonymous))
+	return most
+}
+
+func (m memory) row(name string) string {
+	return fmt.Sprintf("  %-22s %6.1f MB   %6.1f MB", name, megabytes(m.resident), megabytes(m.anonymous))
 }
 
 func memoryOf(t testing.TB, pid int) memory {

@@ -15,6 +15,7 @@ import (
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
+	"muster/internal/testbuild"
 )
 
 var sizeFlag = flag.Bool("size", false,
@@ -37,7 +38,11 @@ func TestSize(t *testing.T) {
 	dir := t.TempDir()
 	buildStripped(t, "arm64", filepath.Join(dir, "agent-arm64"), "muster/cmd/agent")
 	plainSize, packed := sizeOf(t, filepath.Join(dir, "agent-arm64"))
-	buildStripped(t, runtime.GOARCH, filepath.Join(dir, "agent"), "muster/cmd/agent")
+	if given := os.Getenv(testbuild.AgentEnv); given == "" {
+		buildStripped(t, runtime.GOARCH, filepath.Join(dir, "agent"), "muster/cmd/agent")
+	} else if err := testbuild.Shell(`cp "$1" "$2"`, given, filepath.Join(dir, "agent")); err != nil {
+		t.Fatal(err)
+	}
 	buildStripped(t, runtime.GOARCH, filepath.Join(dir, "etcd"), stockEtcd)
 
 	ours := newFounding(fleet.NewAlone(t, 4, boards.WithPrograms(dir)))
@@ -76,7 +81,7 @@ func TestSize(t *testing.T) {
 		fmt.Sprintf("memory on %s, %s, the largest of each kind:   resident   of it anonymous", runtime.GOARCH, idle),
 		processes.row(t, "agent on a voter", 3),
 		processes.row(t, "etcd child on a voter", 3),
-		"  (these two share the pages of the program)",
+		processes.together(t, "agent on a voter", "etcd child on a voter"),
 		processes.row(t, "agent on a standby", 1) + "   (the kernel can drop all but the anonymous part)",
 		processes.row(t, "stock etcd", 3) + "   (three members by hand)",
 	}, "\n"))
