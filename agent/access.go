@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/internal/api"
 	"muster/agent/internal/peer"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -42,7 +43,7 @@ func (a *Agent) hearAccessChoice(heard control.AccessChoice) {
 }
 
 // enforceAccess turns access control on, or records its state, in the background.
-func (f *fleet) enforceAccess(ctx context.Context, s bootstrap.State) {
+func (f *fleet) enforceAccess(ctx context.Context, s bootstrap.State, server *api.Server) {
 	work, failed := f.enableAccess, "could not turn on access control, will retry"
 	if !bootstrap.EnablesAccess(s) {
 		if !bootstrap.FollowsAccess(s) {
@@ -60,7 +61,7 @@ func (f *fleet) enforceAccess(ctx context.Context, s bootstrap.State) {
 		c, err := etcd.Dial(config)
 		if err == nil {
 			defer c.Close()
-			err = work(ctx, c)
+			err = work(ctx, c, server)
 		}
 		if err != nil {
 			f.log.Warn().Err(err).Msg(failed)
@@ -68,7 +69,7 @@ func (f *fleet) enforceAccess(ctx context.Context, s bootstrap.State) {
 	}()
 }
 
-func (f *fleet) enableAccess(ctx context.Context, c *etcd.Client) error {
+func (f *fleet) enableAccess(ctx context.Context, c *etcd.Client, server *api.Server) error {
 	choice := f.issuer.Access()
 	granted, err := c.EnsureAccess(ctx, f.issuer.Applications())
 	if err != nil {
@@ -86,12 +87,12 @@ func (f *fleet) enableAccess(ctx context.Context, c *etcd.Client) error {
 		return nil
 	}
 	// The cluster's data has a later choice, which no agent saw because the members lost TLS right after it.
-	return f.issuer.HearAccess(choice.Next(false))
+	return server.RememberAccess(ctx, &f.issuer, choice.Next(false))
 }
 
-func (f *fleet) followAccess(ctx context.Context, c *etcd.Client) error {
+func (f *fleet) followAccess(ctx context.Context, c *etcd.Client, server *api.Server) error {
 	return c.FollowAccess(ctx, func() error {
 		f.log.Info().Msg("access control was enabled with etcdctl, which ends the effect of `agent access off`")
-		return f.issuer.HearAccess(f.issuer.Access().Next(false))
+		return server.RememberAccess(ctx, &f.issuer, f.issuer.Access().Next(false))
 	})
 }

@@ -150,7 +150,7 @@ func (a *Agent) reconcile(ctx context.Context) error {
 	f.callInDistress(ctx, &a.board)
 	a.etcd.Prelaunch(bootstrap.FoundsSoon(a.board.state))
 	f.updateTargets(&a.board, a.etcd)
-	f.enforceAccess(ctx, a.board.state)
+	f.enforceAccess(ctx, a.board.state, a.server)
 	f.auditor.Check(a.board.state)
 	f.ledger.Add(bootstrap.Rewound(a.board.state, f.monitor.Rewind()))
 	err = errors.Join(err, a.board.noteListed(f.profile, a.board.state.Now))

@@ -89,7 +89,7 @@ func (s *Server) enableAccess(ctx context.Context, v *View, c *etcd.Client) (con
 	}
 	// A script may run the command at every boot, and that is not a new choice.
 	if state == etcd.AccessOff || v.Issuer.Access().Off {
-		if err := s.rememberAccess(ctx, v, false); err != nil {
+		if err := s.RememberAccess(ctx, v.Issuer, v.Issuer.Access().Next(false)); err != nil {
 			return control.Switched{}, err
 		}
 	}
@@ -102,14 +102,13 @@ func (s *Server) disableAccess(ctx context.Context, v *View, c *etcd.Client) (co
 	if err != nil {
 		return control.Switched{}, err
 	}
-	return control.Switched{AllKeys: granted}, s.rememberAccess(ctx, v, true)
+	return control.Switched{AllKeys: granted}, s.RememberAccess(ctx, v.Issuer, v.Issuer.Access().Next(true))
 }
 
-// rememberAccess stores the owner's choice, and sends it to the online boards. Any other board gets it with its next
+// RememberAccess stores the owner's choice, and sends it to the online boards. Any other board gets it with its next
 // exchange of state.
-func (s *Server) rememberAccess(ctx context.Context, v *View, off bool) error {
-	choice := v.Issuer.Access().Next(off)
-	if err := v.Issuer.HearAccess(choice); err != nil {
+func (s *Server) RememberAccess(ctx context.Context, issuer *applications.Issuer, choice control.AccessChoice) error {
+	if err := issuer.HearAccess(choice); err != nil {
 		return fmt.Errorf("cannot store the choice for a later recovery: %w. Run the command again", err)
 	}
 	_, _ = s.ask(ctx, PeerQuery{Access: choice})

@@ -124,7 +124,16 @@ func TestUpgrade_GrantsNothingInAClusterOfTheLastRelease(t *testing.T) {
 	upgrade()
 	restart(b)
 	f.AwaitAnswer(old, "etcdctl role list", 0, "muster:migrated", "muster:access-on")
-	f.AwaitAnswer(old, "access list -o json", 0, `"off": false`)
+	// Once the evidence is gone, a recovery on any board depends on the choice that this board has stored.
+	f.Eventually("the role for off is gone", func(ctx context.Context) error {
+		if roles, why, code := old.Run(ctx, "etcdctl", "role", "list"); code != 0 || strings.Contains(roles, "muster:access-off") {
+			return fmt.Errorf("exit %d: %s%s", code, roles, why)
+		}
+		return nil
+	})
+	if said := f.Must(old, "agent", "access", "list", "-o", "json"); !strings.Contains(said, `"off": false`) {
+		t.Errorf("a board of 0.6.0 has not heard of the choice: %s", said)
+	}
 
 	restart(old, c.Followers[1])
 	f.Etcdctl(b, "auth", "disable")
