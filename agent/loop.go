@@ -135,7 +135,7 @@ func (a *Agent) publish(act bootstrap.Action) {
 	v := &api.View{Version: a.board.config.Version, Started: a.server.Started, Run: a.server.Run, State: a.board.state,
 		Action: act, Speed: a.board.speed, WrittenPerDay: a.board.wear.shown(), Dir: a.board.dir.Path(""),
 		Archive: a.board.dir.Archive(), Nameplate: a.board.plate, Power: a.power.latest.Load(),
-		AfterCrash: a.board.run.Previous.Crashed(), GossipID: a.board.gossipID()}
+		AfterCrash: a.board.run.Previous.Crashed(), GossipID: a.board.gossipID(), Leaving: a.leaving()}
 	if a.rollout.Progress.State != "" {
 		v.Rollout = new(a.rollout.Progress)
 	}

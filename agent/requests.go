@@ -43,6 +43,9 @@ func (a *Agent) handleRequest(o api.Request) {
 		a.restart.ask(time.Now(), reasonToRestart(a.board.config.Version))
 		a.restart.request.Awaited = o.Awaited
 	case o.Kind == bootstrap.RequestJoin:
+		if a.board.record.Intent.Do == bootstrap.IntentLeft {
+			a.requests.Request = "" // a repeated request to leave must not take the board out again
+		}
 		why = refuse(a.board.rejoin())
 	case a.fleet == nil:
 		why = refuse("this board has no profile, so it is not part of a fleet")
@@ -122,6 +125,13 @@ func (a *Agent) recordIntent(_ context.Context, act bootstrap.Action) error {
 		return a.recovery.drop(a.board.dir)
 	}
 	return nil
+}
+
+// leaving reports whether a request to leave is in effect, or has been carried out.
+func (a *Agent) leaving() bool {
+	r := a.board.record
+	return a.requests.Request == bootstrap.RequestLeave || r.Intent.Do == bootstrap.IntentLeave ||
+		r.Intent.Do == bootstrap.IntentLeft || r.Archiving != nil && r.Archiving.Left
 }
 
 // rejoin lets a board that has left take a seat again. It returns the reason for a failure, or "".

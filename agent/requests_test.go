@@ -133,10 +133,10 @@ func TestRequestIsJudgedByTheLoop(t *testing.T) {
 	}
 }
 
-// A request that became an intent is not carried out a second time.
+// A recovery that became an intent is not carried out a second time. A leave still needs its request.
 func TestPledgeTakesTheRequest(t *testing.T) {
-	for intent, left := range map[string]bootstrap.Request{bootstrap.IntentLeave: "",
-		bootstrap.IntentYield: bootstrap.RequestLeave} {
+	for intent, left := range map[string]bootstrap.Request{bootstrap.IntentRecover: "",
+		bootstrap.IntentLeave: bootstrap.RequestLeave, bootstrap.IntentYield: bootstrap.RequestLeave} {
 		a := &Agent{board: board{dir: newDir(t), record: statedir.Record{ID: "a",
 			Record: bootstrap.Record{Life: "a1"}}},
 			requests: requests{AcceptedRequest: bootstrap.AcceptedRequest{Request: bootstrap.RequestLeave}}}

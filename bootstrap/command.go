@@ -38,16 +38,17 @@ const (
 // requestLimit is how long a request may wait to begin. Carrying it out later would surprise the owner.
 const requestLimit = 30 * time.Second
 
-// AcceptedRequest is a request that the board has accepted and not begun.
+// AcceptedRequest is a request that the board has accepted and not carried out.
 type AcceptedRequest struct {
 	Request Request // "" for none
 	At      time.Time
 	Succession
 }
 
-// Begun clears the request once it has become an intent on disk.
+// Begun clears a request to recover once it has become an intent on disk. A request to leave stays, because it limits
+// the time in which the board may remove its member.
 func (o *AcceptedRequest) Begun(in Intent) {
-	if in.Do == IntentLeave || in.Do == IntentRecover {
+	if in.Do == IntentRecover {
 		o.Request = ""
 	}
 }

@@ -15,8 +15,7 @@ func archiveData(s State, row Row, say string) Action {
 	case ProcStarting, ProcRunning:
 		return Action{Do: Stop, Row: row, Why: say}
 	}
-	leaves := s.Disk.Intent.Do == IntentLeave || s.Disk.Intent.Do == IntentLeft
-	if leaves && s.Disk.Hardware == MatchSame {
+	if staysOut(s) && s.Disk.Hardware == MatchSame {
 		return Action{Do: ArchiveData, Row: Leave, Why: say + ". Moving the data to the archive, which completes " +
 			"leaving the cluster", Leaves: true,
 			Cause: row}

@@ -63,7 +63,9 @@ func decide(s State) Action {
 		return archiveData(s, Leave, "this board is leaving the cluster as requested")
 	case s.Disk.Intent.Do == IntentLeft:
 		return decideLeft(s)
-	case s.Request == RequestLeave:
+	case leaveLapsed(s):
+		return withdrawLeave()
+	case s.Request == RequestLeave && s.Disk.Intent.Do != IntentLeave:
 		return Action{Do: Pledge, Row: Leave, Why: "this board was asked to leave the cluster",
 			Intent: Intent{Do: IntentLeave},
 			Again:  recheckInterval}

@@ -92,7 +92,7 @@ func decideRunning(s State) Action {
 			Why: fmt.Sprintf("etcd has no leader, and the member list has an outdated address for %s. Stopping etcd "+
 				"to update the list",
 				plain.Count(len(stray), "member"))}
-	case s.catchesUp(s.Disk.Member) && (s.Disk.Intent.Do != IntentLeave || s.Etcd.Quorum != QuorumHeld):
+	case s.catchesUp(s.Disk.Member) && (!mayLeave(s) || s.Etcd.Quorum != QuorumHeld):
 		return catchUp(s, row)
 	case LongLeaderless(s):
 		if a, ok := secondVoterByHand(s); ok {
@@ -118,7 +118,7 @@ func decideRunning(s State) Action {
 		return a
 	}
 	switch {
-	case s.Disk.Intent.Do == IntentLeave && s.Cluster.known(s.Now) && LeaveRefusal(s) == "":
+	case mayLeave(s) && s.Cluster.known(s.Now) && LeaveRefusal(s) == "":
 		return leave(s)
 	case otherClusterPeer(s) != nil:
 		return decideTwoClusters(s)
@@ -153,7 +153,7 @@ func decideRunning(s State) Action {
 		}
 	}
 	switch {
-	case s.Disk.Intent.Do == IntentLeave:
+	case mayLeave(s):
 		return Action{Do: Wait, Row: Leave,
 			Why:      "this board was asked to leave the cluster, but cannot leave yet: " + LeaveRefusal(s),
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}.advise(problem.OtherVotersOff.Remedy())

@@ -44,6 +44,31 @@ func memberJoins(s State) bool {
 	})
 }
 
+// mayLeave reports whether this board may remove its member. The request expires, and does not survive the agent, so a
+// removal never begins long after the command. The intent only keeps a board out whose member was removed in time.
+func mayLeave(s State) bool { return s.Disk.Intent.Do == IntentLeave && s.Request == RequestLeave }
+
+// leaveLapsed reports whether the request to leave is over, and a quorum shows that it came to nothing. Until then the
+// member may have been removed just before a power cut. A disk that refuses writes must not keep a running member from
+// its other work, and `agent yield` ends the intent anyway.
+func leaveLapsed(s State) bool {
+	return s.Disk.Intent.Do == IntentLeave && !staysOut(s) && s.Cluster.known(s.Now) && s.Disk.writable() &&
+		s.Request != RequestYield
+}
+
+// staysOut reports whether archiving the data now would complete a leave. Data that goes for another reason, after the
+// request is over, does not take the board out of the fleet.
+func staysOut(s State) bool {
+	nothing := s.Disk.State == DiskEmpty || s.Disk.State == DiskUnborn
+	return s.Disk.Intent.Do == IntentLeft || mayLeave(s) || removedAfterLeave(s) ||
+		s.Disk.Intent.Do == IntentLeave && nothing
+}
+
+func withdrawLeave() Action {
+	return Action{Do: Pledge, Row: Leave, Why: "this board did not leave the cluster in time. Withdrawing the request, " +
+		"so the board stays in the fleet", Again: recheckInterval}
+}
+
 // leave removes a healthy member that the cluster can do without: it transfers leadership, then gives up the seat. Row
 // removed then archives the data.
 func leave(s State) Action {
@@ -56,8 +81,7 @@ func leave(s State) Action {
 		if s.Cluster.voters() > 1 {
 			// The other voters may be unable to reach each other.
 			return Action{Do: Wait, Row: Leave,
-				Why: "this board cannot leave yet, because it is the leader and no other voter can take over. " +
-					"It will leave as soon as one can",
+				Why:      "this board cannot leave yet, because it is the leader and no other voter can take over",
 				WaitsFor: []string{"leader"}, Again: recheckInterval}.advise(problem.DoctorSaysWhy.Remedy())
 		}
 	}

@@ -178,7 +178,7 @@ func restartRows() []row {
 		{"idle/no-address stands above another timing", offTiming,
 			func(s *State) { s.Self.PeerURL, s.Self.Address = "", "" }, Wait, "no IP address"},
 		{"leave stands above another timing", offTiming,
-			func(s *State) { s.Disk.Intent.Do, s.peer("b").Healthy = IntentLeave, false }, Wait, "asked to leave"},
+			func(s *State) { s.Disk.Intent.Do, s.Request, s.peer("b").Healthy = IntentLeave, RequestLeave, false }, Wait, "asked to leave"},
 		{"restart with the fleet's timing releases the lock", offTiming, func(s *State) { s.TimingDiffers = time.Time{} },
 			ReleaseRestartLock, "is running as a voter"},
 		{"moved stands above a request to restart", withLock,

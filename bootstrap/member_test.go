@@ -146,6 +146,20 @@ func lifeRows() []row {
 		{"leave not without the others", leaving,
 			func(s *State) { s.peer("b").Alive, s.peer("c").Healthy = false, false }, Wait,
 			"cannot leave yet: b is not healthy, c is not healthy"},
+		{"leave is withdrawn after its request", leaving, func(s *State) { s.Request = "" }, Pledge, "Withdrawing"},
+		{"restart yields without leaving once the request to leave is over", leaving,
+			func(s *State) { s.Request, s.Cluster, s.Etcd.Proc = RequestYield, Cluster{}, ProcStopped },
+			ArchiveData, "continuing as an empty board"},
+		{"leave is withdrawn before the data goes for another reason", leaving,
+			func(s *State) { s.Request, s.Disk.State = "", DiskDamaged }, Pledge, "Withdrawing"},
+		{"restart does not leave late because its disk is full", leaving, func(s *State) {
+			s.Request, s.Disk.Unwritable, s.Etcd.Leader, s.Since = "", FaultFull, false, s.Now.Add(-time.Hour)
+		}, Wait, "is running as a voter"},
+		{"restart asks a quorum before it withdraws a leave", leaving,
+			func(s *State) { s.Request, s.Cluster = "", Cluster{} }, Wait, "is running as a voter"},
+		{"leave ends after a power cut if the member is gone", leaving,
+			func(s *State) { s.Request, s.Cluster, s.Etcd.Proc = "", list("b", "c"), ProcStopped },
+			ArchiveData, "completes leaving"},
 		{"leave as a standby", empty, func(s *State) { s.Disk.Intent.Do = IntentLeave }, ArchiveData, "is leaving"},
 		{"leave is over", empty, func(s *State) { s.Disk.Intent.Do = IntentLeft }, Wait, "has left"},
 		{"recover", lonelyVoter, func(s *State) {
@@ -215,7 +229,7 @@ func seatedBoard() State {
 
 func leaving() State {
 	s := voter()
-	s.Disk.Intent.Do = IntentLeave
+	s.Disk.Intent.Do, s.Request = IntentLeave, RequestLeave
 	return s
 }
 

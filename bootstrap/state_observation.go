@@ -286,8 +286,8 @@ const (
 	IntentJoin  = "join"
 	// IntentArchive lasts from before a data directory is archived until the board has its new life.
 	IntentArchive = "set-aside"
-	// IntentLeave lasts from the request until the data is archived, IntentLeft from then until `agent join` is run
-	// again.
+	// IntentLeave lasts from the request until the data is archived or the request is withdrawn. IntentLeft lasts from
+	// the archiving until `agent join` is run again.
 	IntentLeave = "leave"
 	IntentLeft  = "left"
 	// IntentYield says that this board's own quorum has confirmed, behind a fence, that no key was ever written.

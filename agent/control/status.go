@@ -98,6 +98,8 @@ type Board struct {
 	RestartAsked *time.Time `json:"restart_asked"`
 	Disk         *Disk      `json:"disk"`
 	Power        *Power     `json:"power"` // nil if the board has no under-voltage sensor
+	// Leaving is true from the acceptance of a request to leave until that is withdrawn, or the board joins again.
+	Leaving bool `json:"leaving,omitempty"`
 	// These fields show that the disk does not accept writes, which State shows only after the next write has failed.
 	// See also [Report].
 	ReadOnly bool               `json:"read_only,omitempty"`

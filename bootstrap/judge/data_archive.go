@@ -13,7 +13,7 @@ func (j *Judge) archiveData() {
 	j.rule(!a.Copied || s.Disk.Hardware == bootstrap.MatchOther, "only a copy takes another identity")
 	j.rule(a.Copied || s.Disk.Hardware != bootstrap.MatchOther || s.Disk.Intent.Do == bootstrap.IntentArchive,
 		"a copy does not keep the identity of another board")
-	leaves := s.Disk.Intent.Do == bootstrap.IntentLeave || s.Disk.Intent.Do == bootstrap.IntentLeft
+	leaves := s.Disk.Intent.Do == bootstrap.IntentLeft || s.Disk.Intent.Do == bootstrap.IntentLeave && !j.leaveFailed()
 	j.rule(a.Copied || a.Leaves == leaves, "a board takes no seat any more if, and only if, it was asked to leave")
 	yields := s.Disk.Intent.Do == bootstrap.IntentYield || s.Request == bootstrap.RequestYield
 	j.rule(a.Plan == nil || a.Plan == s.Founding.Rival && (yields || j.deserted()),
@@ -64,6 +64,14 @@ func (j *Judge) archiveRequested() bool {
 		return d.State != bootstrap.DiskMember || d.Cluster == d.Intent.Cluster
 	}
 	return false
+}
+
+// leaveFailed reports whether the request to leave is over, while this board has a member that no quorum shows as removed.
+func (j *Judge) leaveFailed() bool {
+	s, d := &j.s, &j.s.Disk
+	removed := j.fresh() && s.Cluster.ID == d.Cluster && d.Member != "" && j.member(d.Member) == nil
+	return s.Request != bootstrap.RequestLeave && !removed && d.State != bootstrap.DiskEmpty &&
+		d.State != bootstrap.DiskUnborn
 }
 
 // givingUp reports whether this board has begun to give up its data, or has done so to leave.

@@ -38,6 +38,10 @@ func (j *Judge) intents() {
 			j.newestSource(s.Survivors[s.Self.ID], s.Revisions[s.Self.ID])
 		}
 	case "":
+		if s.Disk.Intent.Do == bootstrap.IntentLeave {
+			j.rule(j.fresh() && j.leaveFailed(), "a leave is withdrawn only once a quorum shows that it has failed")
+			return
+		}
 		another := slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
 			made := s.Founding.Rival != nil && p.Healthy && p.Cluster == j.cluster(s.Founding.Rival)
 			return p.Alive && (made || p.State == bootstrap.Recover && p.ID < s.Self.ID)

@@ -87,6 +87,7 @@ func (j *Judge) throughTheQuorum() {
 func (j *Judge) removeSelf() {
 	m := j.member(j.a.Target)
 	j.rule(j.s.Disk.Intent.Do == bootstrap.IntentLeave, "a board removes its own member only to leave")
+	j.rule(j.s.Request == bootstrap.RequestLeave, "a board does not remove its member after the request is over")
 	j.rule(m == nil || m.Learner || len(j.voters()) > 1, "the last voter stays")
 	j.rule(m == nil || m.Learner || j.goesOnAlone(), "a board leaves only those who have a quorum without it")
 }

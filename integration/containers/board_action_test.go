@@ -9,6 +9,19 @@ import (
 	"muster/internal/testtier"
 )
 
+// prepareSigning powers the fleet on, and gives the laptop the program, a signing key and the profile that it returns.
+func (o cardOwner) prepareSigning(f *Fleet, size string) []byte {
+	o.laptop.Flash(Image{over: laptopSystem})
+	o.laptop.CopyFile("/root/muster.deb", debPath(o.t, firstVersion), 0o644)
+	f.PowerOn()
+	keys := o.types("dpkg-deb --extract muster.deb unpacked", "install unpacked/usr/bin/agent /usr/local/bin",
+		"agent owner new --no-passphrase")
+	profile := fmt.Appendf(nil, "cluster: lab\nsecret: mst1-%s\n%s\nrollout: {healthy_for: 1s}\n%s\n",
+		secretOf(newProfile(o.t, f.Board(1))), size, keys)
+	o.laptop.WriteFile("/root/.config/muster/profile.yaml", profile, 0o600)
+	return profile
+}
+
 // TestOneBoardFromALaptop renames, reboots and retires a board through root's unit.
 func TestOneBoardFromALaptop(t *testing.T) {
 	testtier.Long(t)
@@ -16,14 +29,7 @@ func TestOneBoardFromALaptop(t *testing.T) {
 	t.Parallel()
 	f := New(t, 3, installed(t, suite(t)))
 	voter, standby, o := f.Board(1), f.Board(2), cardOwner{t: t, laptop: f.Board(3)}
-	o.laptop.Flash(Image{over: laptopSystem})
-	o.laptop.CopyFile("/root/muster.deb", debPath(t, firstVersion), 0o644)
-	f.PowerOn()
-	keys := o.types("dpkg-deb --extract muster.deb unpacked", "install unpacked/usr/bin/agent /usr/local/bin",
-		"agent owner new --no-passphrase")
-	profile := fmt.Appendf(nil, "cluster: lab\nsecret: mst1-%s\nboards: 1\nrollout: {healthy_for: 1s}\n%s\n",
-		secretOf(newProfile(t, voter)), keys)
-	o.laptop.WriteFile("/root/.config/muster/profile.yaml", profile, 0o600)
+	profile := o.prepareSigning(f, "boards: 1")
 	for _, b := range []*Board{voter, standby} {
 		b.WriteFile("/root/lab.yaml", profile, 0o600)
 		must(t, b, "agent", "join", "--profile", "/root/lab.yaml")

@@ -80,7 +80,8 @@ func (v *View) board() control.Board {
 		WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since),
 		Holding: a.Do == bootstrap.Hold, Warnings: WarningTexts(s.Warnings), WarningIDs: warningIDs(s.Warnings),
 		WarningDetails: warnings, Page: orNull(v.Page.URL), Version: v.Version,
-		AgentSince: v.wallClock(v.Started), AgentRun: v.Run, RestartAsked: asked, Disk: v.disk(), Power: v.Power}
+		AgentSince: v.wallClock(v.Started), AgentRun: v.Run, RestartAsked: asked, Disk: v.disk(), Power: v.Power,
+		Leaving: v.Leaving}
 }
 
 func (v *View) disk() *control.Disk {

@@ -27,6 +27,7 @@ type View struct {
 	Version          string
 	Started          time.Time // when the agent started
 	AfterCrash       bool      // the previous run crashed
+	Leaving          bool      // see control.Board
 	Run              string    // see Server.Run
 	State            bootstrap.State
 	GossipID         string // the ID by which other boards know this one; on a clone it is not State.Self.ID

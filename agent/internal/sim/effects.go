@@ -71,6 +71,9 @@ func (a *agent) act(act bootstrap.Action) {
 
 func (a *agent) intend(i bootstrap.Intent) {
 	begun := i.Do == bootstrap.IntentFound || i.Do == bootstrap.IntentJoin || i.Do == bootstrap.IntentArchive
+	if i.Do == "" && a.b.disk.Intent.Do == bootstrap.IntentLeave {
+		a.b.left = false // the leave is withdrawn
+	}
 	if !a.w.plant.noIntent || !begun {
 		a.b.disk.Intent = i
 	}

@@ -142,3 +142,22 @@ func TestLeave_RefusedOnceItHasTheLock(t *testing.T) {
 	})
 	r.AwaitValue("max_txn_ops", "500", r.Voters...)
 }
+
+// TestLeave_WithdrawnAfterAPowerCut cuts the power while the board waits for its clients, before the member is removed.
+func TestLeave_WithdrawnAfterAPowerCut(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	before, b := f.Members(c.Leader), c.Followers[0]
+	b.Start("leave", "--yes")
+	f.Await("it has begun to leave", []*boards.Board{b}, outside.InState("leave"))
+	b.PowerCut()
+	if fleet.SameIDs(before)(f.Members(c.Leader)) != nil {
+		t.Skip("this machine was too slow to cut the power before the removal")
+	}
+	b.Start("run")
+	f.Await("it is a voter again", f.Boards(), outside.Settled(3, 0), outside.OneCluster(before.Cluster()))
+	f.Await("it no longer leaves", []*boards.Board{b}, outside.InState("restart"))
+	f.AwaitMembers("nothing changed", c.Leader, fleet.SameIDs(before))
+	f.MustKeep(0, f.Boards()...)
+}

@@ -134,6 +134,7 @@ func VoterGone() control.Status {
 func Leaving() control.Status {
 	s := Healthy()
 	s.Board.State, s.Board.Why, s.Board.Since = "leave", "this board leaves; its member is removed", Now
+	s.Board.Leaving = true
 	return s
 }
 

@@ -74,7 +74,6 @@ func New(t *testing.T) *Harness {
 		Serves:      func(context.Context, string) (bool, error) { return false, nil },
 		State:       func(context.Context) (systemd.State, error) { return systemd.State{}, systemd.ErrNoSystemd },
 		EnableStart: func(context.Context, bool) error { t.Error("the service was started"); return nil },
-		Enable:      func(context.Context) error { t.Error("the service was enabled"); return nil },
 		Disable:     func(context.Context) (bool, error) { t.Error("the service was disabled"); return false, nil },
 		Stop:        func(context.Context) error { t.Error("the service was stopped"); return nil },
 	}

@@ -57,6 +57,5 @@ func (a *Harness) AsService(s *Steps, enabled bool) {
 		enabled = false
 		return was, nil
 	}
-	a.Service.Enable = func(context.Context) error { s.Note("enable"); enabled = true; return nil }
 	a.Service.Stop = func(context.Context) error { s.Note("stop"); return nil }
 }

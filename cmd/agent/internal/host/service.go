@@ -20,7 +20,6 @@ type Service struct {
 	Install              func(ctx context.Context, bin string) (changed bool, err error)
 	Uninstall            func(context.Context) (changed bool, err error)
 	Start, Stop, Restart func(context.Context) error
-	Enable               func(context.Context) error
 	Disable              func(context.Context) (bool, error)
 	EnableStart          func(ctx context.Context, restart bool) error
 	Serves               func(ctx context.Context, socket string) (bool, error)
@@ -36,7 +35,7 @@ func NewService() *Service {
 		Runnable:  systemd.Runnable,
 		Installed: systemd.Installed, Install: systemd.Install, Uninstall: systemd.Uninstall,
 		Start: systemd.Start, Stop: systemd.Stop, Restart: systemd.Restart,
-		Enable: systemd.Enable, Disable: systemd.Disable, EnableStart: systemd.EnableAndStart,
+		Disable: systemd.Disable, EnableStart: systemd.EnableAndStart,
 		Serves: systemd.Serves, State: systemd.Read,
 		Rename: systemd.SetHostname, Listeners: ports.Here, Etc: "/etc",
 	}

@@ -29,13 +29,14 @@ service. If there is a standby, it replaces the member automatically.
 The command is refused (exit code 5) if the cluster would lose its quorum or the
 only copy of its data, or while a rollout is changing this board.
 
-The service is disabled first, so that the board does not rejoin after a power
-cut. If the command is refused, the service is enabled again.
+The agent has 30 seconds to remove the member. If it cannot, or if it restarts
+or loses power first, it withdraws the request and the board stays in the fleet
+(exit code 5). The service is disabled only after the board has left.
 
-Once the removal has started, it continues even if this command times out (exit
-code 4) or is interrupted. Run the command again to wait for the removal and
-stop the service. An agent that runs without the service (join --foreground)
-stays idle after its board has left, until you stop it.
+Interrupting the command does not stop the agent. If the board then leaves, run
+the command again to stop and disable the service. Until then its agent stays
+idle, even after a reboot. An agent that runs without the service
+(join --foreground) stays idle until you stop it.
 
 From a laptop, the command also removes the board from the fleet's lists.`,
 		Example: `  agent leave                 ask for confirmation first
@@ -62,6 +63,9 @@ func (g *Group) leave(ctx context.Context, o boardOptions) error {
 		return exit.New(exit.Failed, fmt.Errorf("cannot determine whether systemd runs the agent: %w", err),
 			`nothing was changed. Run the command again. If it still fails, check "systemctl status muster"`)
 	}
+	if service && !g.Service.IsRoot() {
+		return exit.Fail("only root can disable the service", "nothing was changed. Run the command as root")
+	}
 	if output.HasLeft(before) {
 		say := g.ProgressLines()
 		say("This board has already left the fleet")
@@ -76,17 +80,9 @@ func (g *Group) leave(ctx context.Context, o boardOptions) error {
 	}
 	ctx, stop := cli.UntilSignal(ctx)
 	defer stop()
-	disabled := false
-	if service {
-		if disabled, err = g.Service.Disable(ctx); err != nil {
-			f := exit.New(exit.Failed, fmt.Errorf("cannot disable the service: %w", err),
-				"this board has not started to leave. Run the command as root")
-			return g.enableAgain(ctx, disabled && ctx.Err() != nil, f)
-		}
-	}
 	say := g.ProgressLines()
-	if begun, failed := g.requestLeave(ctx, before, o.Timeout, announce, say); failed != nil {
-		return g.enableAgain(ctx, disabled && !begun, failed)
+	if err := g.requestLeave(ctx, before, o.Timeout, announce, say); err != nil {
+		return err
 	}
 	return g.stayOut(ctx, service, say)
 }
@@ -110,38 +106,55 @@ func leaveText(s control.Status) string {
 		output.HandOverText(s)
 }
 
-// requestLeave asks the board to leave, unless it is already leaving, and follows it to the end. begun reports whether
-// the board was seen to start leaving. From then on the request stays in effect.
+// requestLeave asks the board to leave, unless it is already leaving, and follows it until it has left or has
+// withdrawn the request.
 func (g *Group) requestLeave(ctx context.Context, before control.Status, timeout time.Duration, announce func(),
-	say func(string)) (begun bool, failed *exit.Failure) {
-	begun = before.Board.State == output.StateLeave
-	if !begun {
+	say func(string)) error {
+	if before.Board.State != output.StateLeave {
 		if err := g.Client().Leave(ctx); err != nil {
-			return false, cli.NotAccepted(err)
+			return cli.NotAccepted(err)
 		}
 	}
 	announce()
-	last, done := g.FollowOperation(ctx, timeout, before, g.OperationProgress, say, func(s control.Status) bool {
-		begun = begun || s.Board.State == output.StateLeave
-		return output.HasLeft(s)
-	})
-	if done {
-		return begun, nil
+	watch := leaveWatch{accepted: before.Board.State == output.StateLeave && before.Board.Leaving}
+	last, ended := g.FollowOperation(ctx, timeout, before, g.OperationProgress, say, watch.ended)
+	unknown := problem.Hint(`the agent withdraws the request unless it can remove the member within 30s. Check with ` +
+		`"agent status". If the board has left, run "agent leave" again to stop and disable the service`)
+	switch {
+	case ended:
+		return watch.failure(last)
+	case ctx.Err() != nil:
+		return exit.Fail("interrupted", unknown)
 	}
-	again := `run "agent leave" again to wait for the removal and stop the service`
-	if ctx.Err() != nil {
-		return begun, exit.Fail("interrupted", "the request to leave is still active, so "+again)
+	return exit.New(exit.Timeout, fmt.Errorf("timed out after %v, and this board has not left: %s", timeout,
+		output.WaitText(last)), last.Board.Remedy().Then(unknown))
+}
+
+// leaveWatch follows a request to leave through a board's statuses.
+type leaveWatch struct {
+	accepted bool          // the first statuses may be older than the request
+	obstacle control.Board // the last report of what the board was waiting for
+}
+
+// ended reports whether the board has left, or has withdrawn the request.
+func (w *leaveWatch) ended(s control.Status) bool {
+	if w.accepted = w.accepted || s.Board.Leaving; s.Board.Leaving && len(s.Board.WaitsFor) > 0 {
+		w.obstacle = s.Board
 	}
-	f := exit.New(exit.Timeout, fmt.Errorf(
-		"timed out after %v, but this board is still in the process of leaving: %s", timeout, output.WaitText(last)),
-		again)
-	if !begun {
-		f.Err = fmt.Errorf("timed out after %v before this board started to leave: %s", timeout, output.WaitText(last))
-		f.Hint = problem.Hint("the agent drops a request that it cannot start within 30s, and the board then stays " +
-			"in the fleet. Run the command again later")
+	return output.HasLeft(s) || w.accepted && !s.Board.Leaving
+}
+
+// failure returns nil if the request has ended with the board's departure.
+func (w *leaveWatch) failure(last control.Status) error {
+	if output.HasLeft(last) {
+		return nil
 	}
-	f.Hint = last.Board.Remedy().Then(f.Hint)
-	return begun, f
+	fault := "the request was withdrawn, and this board stays in the fleet"
+	if w.obstacle.Why != "" {
+		fault += ". Its last report was: " + w.obstacle.Why
+	}
+	return exit.Refuse(fault, w.obstacle.Remedy().Then(problem.Hint("run the command again once the cluster can do "+
+		"without this board")))
 }
 
 // stayOut makes sure that a board that has left stays out.
@@ -162,23 +175,4 @@ func (g *Group) stayOut(ctx context.Context, service bool, say func(string)) err
 	}
 	say(`Stopped and disabled the service. To rejoin the fleet, run "agent join --profile FILE"`)
 	return nil
-}
-
-// enableLimit bounds putting the service back as it was, also after a signal.
-const enableLimit = 10 * time.Second
-
-// enableAgain undoes the disabling of a board that goes on: after the next power
-// cut its seat must not stay empty.
-func (g *Group) enableAgain(ctx context.Context, disabled bool, f *exit.Failure) error {
-	if !disabled {
-		return f
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), enableLimit)
-	defer cancel()
-	if err := g.Service.Enable(ctx); err != nil {
-		f.Err = fmt.Errorf("%w. The service also could not be enabled again: %w", f.Err, err)
-		f.Hint = problem.Hint("this board is still in the fleet, but its agent will not start after a reboot. Run " +
-			`"systemctl enable muster" as root`)
-	}
-	return f
 }

@@ -18,6 +18,8 @@ import (
 func TestLeave(t *testing.T) {
 	standby := agenttest.Healthy()
 	standby.Board.Role, standby.Board.State = "standby", "join/standby"
+	electing := agenttest.QuorumLost()
+	electing.Board.Leaving = true
 	lapsed := agenttest.Healthy()
 	lapsed.Board.Hint, lapsed.Board.WaitsFor = "look at the disk", []string{"disk"}
 	for name, c := range map[string]struct {
@@ -34,10 +36,10 @@ func TestLeave(t *testing.T) {
 		"a service": {before: agenttest.Healthy(),
 			fake:    &agenttest.Agent{After: []control.Status{agenttest.Healthy(), agenttest.Leaving(), agenttest.Gone()}},
 			service: true,
-			steps:   []string{"disable", "leave", "stop"}, out: "Stopped and disabled the service"},
+			steps:   []string{"leave", "disable", "stop"}, out: "Stopped and disabled the service"},
 		"says what happens": {before: agenttest.Healthy(),
 			fake:    &agenttest.Agent{After: []control.Status{agenttest.Leaving(), agenttest.Gone()}},
-			service: true, steps: []string{"disable", "leave", "stop"},
+			service: true, steps: []string{"leave", "disable", "stop"},
 			out: "   0.0s  This board leaves; its member is removed\n   0.0s  This board has left the cluster"},
 		"announces a voter": {before: agenttest.Healthy(),
 			fake:  &agenttest.Agent{After: []control.Status{agenttest.Gone()}},
@@ -58,7 +60,7 @@ func TestLeave(t *testing.T) {
 			out: "This board has already left the fleet"},
 		"left in the foreground": {before: agenttest.Gone(), out: "This board has already left the fleet"},
 		"refused": {before: agenttest.Healthy(), fake: &agenttest.Agent{Refuse: agenttest.OnlyVoter}, service: true,
-			steps: []string{"disable", "leave", "enable"}, code: exit.Refused, err: "agent: leave: refused: " +
+			steps: []string{"leave"}, code: exit.Refused, err: "agent: leave: refused: " +
 				agenttest.OnlyVoter + "\n  hint: nothing was changed"},
 		"refused, disabled before": {before: agenttest.Healthy(), fake: &agenttest.Agent{Refuse: agenttest.OnlyVoter},
 			service:  true,
@@ -68,17 +70,20 @@ func TestLeave(t *testing.T) {
 			steps: []string{"leave"},
 			code:  exit.Refused, err: "belongs to no fleet"},
 		"not known": {before: agenttest.Healthy(), fake: &agenttest.Agent{Fails: true}, service: true,
-			steps: []string{"disable", "leave", "enable"}, code: exit.Failed,
+			steps: []string{"leave"}, code: exit.Failed,
 			err: "hint: the agent may or may not have received the request"},
 		"timed out": {before: agenttest.Healthy(), fake: &agenttest.Agent{After: []control.Status{agenttest.Stuck()}},
-			args: "--timeout 300ms", service: true, steps: []string{"disable", "leave"}, code: exit.Timeout,
-			err: "agent: leave: timed out after 300ms, but this board is still in the process of leaving: this board was " +
-				"asked to leave and cannot yet: machine-2 is not healthy (waiting for the cluster)\n  hint: switch on " +
-				"the other voters; run \"agent leave\" again"},
+			args: "--timeout 300ms", service: true, steps: []string{"leave"}, code: exit.Timeout,
+			err: "(waiting for the cluster)\n  hint: switch on the other voters; the agent withdraws the request"},
+		"withdrawn": {before: agenttest.Healthy(), service: true, steps: []string{"leave"}, code: exit.Refused,
+			fake: &agenttest.Agent{After: []control.Status{agenttest.Healthy(), agenttest.Stuck(), agenttest.Healthy()}},
+			err:  "machine-2 is not healthy\n  hint: switch on the other voters; "},
+		"another state on the way": {before: agenttest.Healthy(), service: true,
+			fake:  &agenttest.Agent{After: []control.Status{agenttest.Leaving(), electing, agenttest.Gone()}},
+			steps: []string{"leave", "disable", "stop"}},
 		"never begun": {before: agenttest.Healthy(), fake: &agenttest.Agent{After: []control.Status{lapsed}},
-			args: "--timeout 300ms", service: true, steps: []string{"disable", "leave", "enable"}, code: exit.Timeout,
-			err: "timed out after 300ms before this board started to leave: etcd runs with the data of this board (waiting for the " +
-				"disk)\n  hint: look at the disk; the agent drops a request that it cannot start"},
+			args: "--timeout 300ms", service: true, steps: []string{"leave"}, code: exit.Timeout,
+			err: "(waiting for the disk)\n  hint: look at the disk; the agent withdraws the request"},
 		"again, while it goes on": {before: agenttest.Stuck(),
 			fake:    &agenttest.Agent{Statuses: []control.Status{agenttest.Stuck(), agenttest.Stuck(), agenttest.Gone()}},
 			service: true, disabled: true,
@@ -110,34 +115,31 @@ func TestLeave(t *testing.T) {
 	}
 }
 
-// If the service cannot be disabled, the board is not asked to leave.
+// A user who could not disable the service does not make the board leave.
 func TestLeaveWithoutPowerOverTheService(t *testing.T) {
 	for name, c := range map[string]struct {
-		serves, disable, enable, stop error
-		refuse                        string
-		code                          int
-		steps                         []string
-		err                           string
+		serves, disable, stop error
+		notRoot               bool
+		code                  int
+		steps                 []string
+		err                   string
 	}{
 		"unknown": {serves: errors.New("no answer"), code: exit.Failed,
 			err: "agent: leave: cannot determine whether systemd runs the agent: no answer\n"},
-		"not disabled": {disable: errors.New("access denied"), code: exit.Failed,
-			err: "agent: leave: cannot disable the service: access denied\n  hint: this board has not started to leave. Run the command as root"},
+		"not root": {notRoot: true, code: exit.Failed, err: "Run the command as root"},
+		"not disabled": {disable: errors.New("read-only"), code: exit.Failed, steps: []string{"leave"},
+			err: "read-only\n  hint: this board has left the fleet. To keep it out"},
 		"not stopped": {stop: errors.New("time is up"), code: exit.Failed, steps: []string{"leave"},
 			err: "agent: leave: cannot stop the service: time is up\n  hint: this board has left the fleet. To keep it out"},
-		"not put back": {enable: errors.New("access denied"), refuse: agenttest.OnlyVoter, code: exit.Refused,
-			steps: []string{"leave"},
-			err: "if it left, the data would be gone. The service also could not be enabled again: " +
-				"access denied\n  hint: this board is still in the fleet, but its agent will not start"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did := newTestApp(t), new(clitest.Steps)
 			a.Service.Serves = func(context.Context, string) (bool, error) { return true, c.serves }
 			a.Service.Disable = func(context.Context) (bool, error) { return true, c.disable }
-			a.Service.Enable = func(context.Context) error { return c.enable }
+			a.Service.IsRoot = func() bool { return !c.notRoot }
 			a.Service.Stop = func(context.Context) error { return c.stop }
 			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()},
-				After: []control.Status{agenttest.Leaving(), agenttest.Gone()}, Refuse: c.refuse, OnRequest: did.Note})
+				After: []control.Status{agenttest.Leaving(), agenttest.Gone()}, OnRequest: did.Note})
 			code, _, errs := a.Do(t, "leave", "--yes")
 			if code != c.code || !strings.Contains(errs, c.err) || !slices.Equal(did.List(), c.steps) {
 				t.Errorf("exit %d, want %d; did %q, want %q\nstderr: %s", code, c.code, did.List(), c.steps, errs)
@@ -151,8 +153,8 @@ func TestLeaveInterrupted(t *testing.T) {
 		after control.Status
 		steps []string
 	}{
-		"once begun":      {agenttest.Stuck(), []string{"disable", "leave"}},
-		"before it began": {agenttest.QuorumLost(), []string{"disable", "leave", "enable"}},
+		"once begun":      {agenttest.Stuck(), []string{"leave"}},
+		"before it began": {agenttest.QuorumLost(), []string{"leave"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did := newTestApp(t), new(clitest.Steps)

@@ -12,7 +12,6 @@ import (
 	"muster/cmd/agent/internal/action"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
-	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/ownerkey"
 	"muster/cmd/agent/internal/poll"
 	"muster/internal/problem"
@@ -72,9 +71,16 @@ func (g *Group) leaveFromLaptop(ctx context.Context, o boardOptions) error {
 	if err := checkDatabaseMayLose(r.Before.Status); err != nil {
 		return err
 	}
-	err = r.Perform(ctx, o.Yes, leaveText(r.Before.Status), o.Timeout,
-		func(s control.ActionState) bool { return output.HasLeft(s.Status) })
-	if err != nil {
+	var watch leaveWatch
+	var withdrawn error
+	err = r.Perform(ctx, o.Yes, leaveText(r.Before.Status), o.Timeout, func(s control.ActionState) bool {
+		if !watch.ended(s.Status) {
+			return false
+		}
+		withdrawn = watch.failure(s.Status)
+		return true
+	})
+	if err = cmp.Or(err, withdrawn); err != nil {
 		return err
 	}
 	board := g.Laptop.Subject
