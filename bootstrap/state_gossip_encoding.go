@@ -31,7 +31,9 @@ func EncodeMetadata(p Peer, most int) ([]byte, error) {
 	give := []func(){func() { p.Name = quote.Cut(p.Name, maxName) },
 		func() { p.Nameplate.Model = "" }, func() { p.Nameplate.Number = "" }} // the others remember both
 	give = append(give, func() { p.Worst = p.Worst.unlessFine() })
-	give = append(give, func() { p.Checks = failingChecks(p) }) // the others show as unknown
+	for n := len(p.Checks)/(CheckTagLength+1) - 1; n >= 0; n-- {
+		give = append(give, func() { p.Checks = fewerChecks(p, n) }) // the others show as unknown
+	}
 	if p.Format == 1 {
 		give = append(give, func() { p.Format = 0 }) // 0 also means format 1
 	}

@@ -66,13 +66,24 @@ func CheckOf(p Peer, tag string) (state CheckState) {
 	return state
 }
 
-// failingChecks is Peer.Checks for gossip metadata without room for all entries.
-func failingChecks(p Peer) (encoded string) {
-	p.checks(func(tag string, state CheckState) {
-		if state.Fails() {
-			encoded += tag + string(state)
-		}
-	})
+// Known reports whether a board has given a result.
+func (c CheckState) Known() bool { return c.Up() || c.Fails() || c == CheckPending || c == CheckNever }
+
+// fewerChecks is Peer.Checks for gossip metadata without room for all entries. It has those that fail, and at most so
+// many others. Those that pass alone come first, because they show that a role has moved, and not failed.
+func fewerChecks(p Peer, most int) (encoded string) {
+	for _, keep := range []func(CheckState) bool{CheckState.Fails,
+		func(c CheckState) bool { return c == CheckUpAlone },
+		func(c CheckState) bool { return c != CheckUpAlone && !c.Fails() }} {
+		p.checks(func(tag string, state CheckState) {
+			if !keep(state) || !state.Fails() && most <= 0 {
+				return
+			}
+			if encoded += tag + string(state); !state.Fails() {
+				most--
+			}
+		})
+	}
 	return encoded
 }
 

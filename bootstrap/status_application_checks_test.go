@@ -127,15 +127,36 @@ func TestFullMetadataKeepsAFailingCheck(t *testing.T) {
 			t.Fatalf("in %d bytes: %+v, and without checks %+v", most, with, without)
 		}
 		failing := through(encodeChecks(checks))
-		seen[failing.Checks] = true
-		if failing.Name != "" && (failingChecks(failing) != "0007f0009f" || failing.Suspects == "") ||
+		seen[fewerChecks(failing, 0)], seen["all"] = true, seen["all"] || failing.Checks == encodeChecks(checks)
+		if failing.Name != "" && (fewerChecks(failing, 0) != "0007f0009f" || failing.Suspects == "") ||
 			failing.State != "" && failing.Checks == "" {
 			t.Fatalf("in %d bytes, what is only displayed has displaced a fault: %+v", most, failing)
 		}
 	}
-	want := map[string]bool{"": true, "0007f": true, "0007f0009f": true, encodeChecks(checks): true}
+	want := map[string]bool{"": true, "0007f": true, "0007f0009f": true, "all": true}
 	if !reflect.DeepEqual(seen, want) {
 		t.Errorf("the metadata had %v", seen)
+	}
+}
+
+// The old primary's URL has stopped answering. The new primary has room for one of its eight results.
+func TestFullMetadataShowsThatARoleHasMoved(t *testing.T) {
+	var checks []Check
+	for i := range 8 {
+		checks = append(checks, Check{Tag: fmt.Sprintf("%04d", i), State: CheckUp})
+	}
+	checks[5].State = CheckUpAlone
+	s := voter()
+	s.Checks = []Check{{"0005", "http://primary", CheckFailsAlone}}
+	p := s.Peers[0]
+	p.Format, p.Checks = 1, encodeChecks(checks[:1])
+	room, _ := EncodeMetadata(p, 512)
+	p.Checks = encodeChecks(checks)
+	text, _ := EncodeMetadata(p, len(room))
+	got, _ := DecodeMetadata(text)
+	s.Peers[0].Checks = got.Checks
+	if warnings := applicationWarnings(s); len(warnings) > 0 || len(failingBoards(s)) > 0 {
+		t.Errorf("with %q: %+v", got.Checks, warnings)
 	}
 }
 

@@ -42,6 +42,8 @@ type Check struct {
 	URL     string `json:"url"` // the URL without its query
 	Passing int    `json:"passing"`
 	Boards  int    `json:"boards"` // the number of boards that are online
+	// Unknown counts those of Boards that have given no result, for example because their gossip metadata is full.
+	Unknown int `json:"unknown"`
 }
 
 // Margin is the cluster's fault tolerance: how many more voters can fail before writes stop.

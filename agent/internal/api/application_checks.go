@@ -12,6 +12,8 @@ func (v *View) checks() (all []control.Check) {
 		count := func(state bootstrap.CheckState) {
 			if sum.Boards++; state.Up() {
 				sum.Passing++
+			} else if !state.Known() {
+				sum.Unknown++
 			}
 		}
 		count(c.State)

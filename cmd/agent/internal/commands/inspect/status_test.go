@@ -42,6 +42,17 @@ func TestStatusOfAHealthyFleetIsShort(t *testing.T) {
 	clitest.Golden(t, "status-short.txt", out)
 }
 
+func TestStatusDoesNotCountAMissingResultAsFailing(t *testing.T) {
+	for want, c := range map[string]control.Check{
+		"URL passes on 1 of 1 board with a result, and is unknown on 2 more": {Passing: 1, Boards: 3, Unknown: 2},
+		"URL has no result yet": {Boards: 3, Unknown: 3},
+	} {
+		if c.URL = "URL"; checkText(c) != want {
+			t.Errorf("%+v: %s", c, checkText(c))
+		}
+	}
+}
+
 // Muster cannot know whether the application is meant to run on a board where its check has never passed.
 func TestStatusDoesNotCallAFailingCheckNormal(t *testing.T) {
 	s := agenttest.Healthy()

@@ -132,11 +132,7 @@ func (l statusLayout) summary(s control.Status) string {
 	}
 	var checks []string
 	for _, c := range s.Checks {
-		text := fmt.Sprintf("%s passes on %d of %s", c.URL, c.Passing, output.Count(c.Boards, "board"))
-		if c.Passing > 0 && c.Passing < c.Boards {
-			text += " (if it should pass on all, check the application's setup and log on the others)"
-		}
-		checks = append(checks, text)
+		checks = append(checks, checkText(c))
 	}
 	field("Checks:", strings.Join(checks, ", "))
 	field("Alarm:", output.AlertText(s.Alert))
@@ -198,4 +194,20 @@ func backupSummary(b *control.BackupAge) string {
 		snapshot = "no automatic snapshot yet"
 	}
 	return snapshot + ", " + last("external copy", b.Copy)
+}
+
+// checkText counts only the boards that have given a result.
+func checkText(c control.Check) string {
+	known := c.Boards - c.Unknown
+	text := fmt.Sprintf("%s passes on %d of %s", c.URL, c.Passing, output.Count(known, "board"))
+	switch {
+	case known == 0:
+		return c.URL + " has no result yet"
+	case c.Unknown > 0:
+		text += fmt.Sprintf(" with a result, and is unknown on %d more", c.Unknown)
+	}
+	if c.Passing > 0 && c.Passing < known {
+		text += " (if it should pass on all, check the application's setup and log on the others)"
+	}
+	return text
 }
