@@ -59,7 +59,7 @@ func (a *Agent) fleetProblems() (all []problem.Problem) {
 	f, b, now := a.fleet, a.board, time.Now()
 	if gossip := f.peers.gossip; gossip != nil {
 		all = append(all, natWarning(gossip.BehindNAT(), f.peers.id), gossipFlood(gossip.Rejected(), now),
-			tooManyBoards(gossip.Overflow()), f.peers.newer.warning(now))
+			tooManyBoards(gossip.Overflow()), f.peers.newer.warning(now), a.router.Unshared())
 	} else if f.peers.trouble != "" && f.address.ip.IsValid() {
 		all = append(all, problem.GossipDown.Found("this board cannot communicate with the other boards: "+f.peers.trouble).
 			Because(problem.GossipPortTaken.Remedy()))

@@ -23,7 +23,7 @@ type LostWrites struct {
 	Suspicion
 	// Settled says that nothing is lost any more, or that the owner has dismissed the report. It is final.
 	Settled bool `json:"settled,omitempty"`
-	// Seq rises with each comparison.
+	// Seq rises with each comparison. It also orders the settled reports; see [Ledger.Newest].
 	Seq int `json:"seq"`
 	// Sound is the Seq of the last comparison whose count can be trusted. The stored ledger may lack it; see
 	// [LostWrites.Doubtful].

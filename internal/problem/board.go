@@ -54,6 +54,13 @@ var (
 		Brief:   "this board's gossip port is flooded with connections",
 		Meaning: "an unknown program opens so many connections to the gossip port that other boards may not get through",
 		Remedy:  "find the program that opens these connections, or block it with a firewall"})
+	RecordsTooLarge = warning(Kind{ID: "gossip/records", Grade: Weak,
+		Brief: "Muster's own records are too large to share",
+		Meaning: "the records that boards exchange, such as the lists of certificates, former boards and lost writes, " +
+			"do not fit into one message. A board that is new or was offline can miss the ones that are named",
+		Remedy: "[if discard] if this board's archive (normally /var/lib/muster/archive) has entries that you no " +
+			"longer need, remove them. The board drops their records when its agent next starts\n" +
+			"[if] if the warning persists, collect a bug report with `agent report`"})
 	GossipOverflow = warning(Kind{ID: "gossip/crowded", Grade: Broken, Common: true,
 		Brief:   "more boards were discovered than this fleet allows",
 		Meaning: "gossip reports more boards than the fleet allows",

@@ -3,9 +3,9 @@ package problem
 // Each board that leaves lowers the number of voters, until the rest is a majority.
 const chooseData = "[power] power on all voters\n[if] if there is still no majority with the same data, compare the " +
 	"hashes from `agent etcdctl endpoint hashkv --cluster` and decide which data to keep\n[if] remove each " +
-	"permanently lost voter with `agent etcdctl member remove ID`\n[if chosen console] run `agent leave` on the boards whose " +
+	"permanently lost voter with `agent etcdctl member remove ID`\n[if chosen] run `agent leave` on the boards whose " +
 	"data you do not want, one at a time, always picking from the largest group of them with the same hash. Their " +
-	"data is moved to the archive, and the alarm clears once a majority of the remaining voters agrees\n[if chosen] " +
+	"data is moved to the archive, and the alarm clears once a majority of the remaining voters agrees\n[if chosen rejoin] " +
 	"add those boards back with `agent join --profile FILE`"
 
 // Problems of the cluster's members and seats.

@@ -106,9 +106,9 @@ var (
 		"is not outdated\n[risky last-resort console] if that board is permanently lost, set `heal.witness: "+
 		"optional` in this board's profile and run `agent service restart`")
 	MemberDiffers = cause("corrupt/member",
-		"[if there console] if this persists, run `agent leave` on {BOARDS} to move the inconsistent data to the "+
+		"[if there] if this persists, run `agent leave` on {BOARDS} to move the inconsistent data to the "+
 			"archive\n"+
-			"[if there] then run `agent join --profile FILE` there")
+			"[if there rejoin] then run `agent join --profile FILE` there")
 )
 
 // Why a board's data may be another board's.

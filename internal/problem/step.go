@@ -51,6 +51,7 @@ const (
 	Risky   Tag = "risky"   // can do harm in a way that its command does not show
 	Clue    Tag = "clue"    // says why the other boards may be out of reach
 	Console Tag = "console" // needs a login, and nothing else does its job safely
+	Rejoin  Tag = "rejoin"  // brings back a board that has left, whose disabled service reads no boot partition
 	Mention Tag = "mention" // names a command without asking the user to run it
 )
 

@@ -9,7 +9,7 @@ import (
 
 func TestStepsHaveOneCommandAndKnownTags(t *testing.T) {
 	known := []Tag{Here, There, Chosen, Anywhere, Power, Network, Space, Agent, Repair, Discard,
-		If, Or, LastResort, Risky, Clue, Console, Mention}
+		If, Or, LastResort, Risky, Clue, Console, Rejoin, Mention}
 	for name, r := range Remedies() {
 		for _, s := range r.Steps {
 			if commands := commandsIn(s.Text); len(commands) > 1 && !s.Has(Mention) {

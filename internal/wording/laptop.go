@@ -107,7 +107,7 @@ func (r Reader) withoutLogin(step problem.Step) problem.Remedy {
 		return problem.SignReboot.Remedy()
 	case step.Command == "agent service start":
 		return problem.PowerCycle.Remedy()
-	case c.Verb == "yield", c.Has("--instead"), c.Program == "du",
+	case c.Verb == "yield", c.Has("--instead"), c.Program == "du", step.Has(problem.Rejoin),
 		c.Verb == "upgrade": // steps only downgrade, which a signed upgrade does not do on every board
 		return problem.NewCard.Remedy()
 	case c.Verb == "join":

@@ -101,7 +101,7 @@ func TestHintsNameTheWayWithoutALogin(t *testing.T) {
 	usual := func(k *problem.Kind) problem.Remedy { return k.Found("a fault").Remedy }
 	for way, remedies := range map[string][]problem.Remedy{
 		reboot: {usual(problem.OtherVersionInstalled)},
-		card:   {usual(problem.RolloutKept), problem.NoInodes.Remedy()},
+		card:   {usual(problem.RolloutKept), problem.NoInodes.Remedy(), problem.ChooseData.Remedy(), problem.MemberDiffers.Remedy()},
 
 		"`agent card --profile CURRENT-PROFILE`": {problem.SecretLost.Remedy()},
 		"boot partition":                         {usual(problem.ProfileNotUsed)},
@@ -110,7 +110,6 @@ func TestHintsNameTheWayWithoutALogin(t *testing.T) {
 
 		// No other way does these jobs, or none safely.
 		"": {usual(problem.Environment), problem.StateTooNew.Remedy(), problem.WitnessRequired.Remedy(),
-			problem.ChooseData.Remedy(), problem.MemberDiffers.Remedy(),
 			problem.AgentRestartsSoon.Remedy(), usual(problem.ProfileOpen), problem.HasLeft.Remedy(), usual(problem.EjectUnfinished)},
 	} {
 		for _, remedy := range remedies {

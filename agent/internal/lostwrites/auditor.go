@@ -59,7 +59,8 @@ type auditKey struct {
 	life, cluster string
 	era           uint64
 	branches      int
-	running       bool // a start may have copied the data to the archive
+	revisions     int64 // their sum, because a new branch can replace an old one in a full ledger
+	running       bool  // a start may have copied the data to the archive
 }
 
 // NewAuditor returns an auditor that compares through backups and reports to ledger.
@@ -74,8 +75,11 @@ func (a *Auditor) Check(s bootstrap.State) {
 	if !h.Known() {
 		return
 	}
-	key := auditKey{s.Self.Life, h.Cluster, bootstrap.Era(h.Log.Term), len(s.Ledger.Branches),
-		s.Etcd.Proc == bootstrap.ProcRunning}
+	key := auditKey{life: s.Self.Life, cluster: h.Cluster, era: bootstrap.Era(h.Log.Term),
+		branches: len(s.Ledger.Branches), running: s.Etcd.Proc == bootstrap.ProcRunning}
+	for _, b := range s.Ledger.Branches {
+		key.revisions += b.Revision
+	}
 	open := a.retries.Load() ||
 		slices.ContainsFunc(s.Ledger.Open(), func(w bootstrap.LostWrites) bool { return w.Board == s.Self.ID })
 	if key == a.last && (!open || s.Now.Sub(a.lastAt) < auditEvery) {
@@ -140,6 +144,11 @@ func (a *Auditor) audit(ctx context.Context, s bootstrap.State) error {
 	if err != nil {
 		return err
 	}
+	scope := bootstrap.LedgerScope{Plan: s.Plan, Board: s.Self.ID, Archive: map[string]string{}}
+	for _, e := range entries {
+		scope.Archive[e.Name] = e.Copy.Cluster
+	}
+	a.ledger.Limit(scope.Trim)
 	for _, w := range a.ledger.Read().Open() {
 		if w.Board == s.Self.ID &&
 			!slices.ContainsFunc(entries, func(e statedir.Archived) bool { return e.Name == w.Archive }) {
@@ -201,7 +210,7 @@ func (a *Auditor) compare(ctx context.Context, w bootstrap.LostWrites) error {
 }
 
 func (a *Auditor) report(w bootstrap.LostWrites) {
-	a.ledger.Add(bootstrap.Ledger{Lost: []bootstrap.LostWrites{w}})
+	a.ledger.Add(bootstrap.Ledger{Lost: []bootstrap.LostWrites{a.ledger.Read().Newest(w)}})
 }
 
 func (a *Auditor) settle(w bootstrap.LostWrites) {

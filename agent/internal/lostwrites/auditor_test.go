@@ -2,6 +2,7 @@ package lostwrites
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"testing"
 	"time"
@@ -148,5 +149,35 @@ func TestBookkeepingIsNoLostWrite(t *testing.T) {
 		if err := auditor.compare(t.Context(), entry); err != nil || (len(l.Read().Open()) > 0) != c.lost {
 			t.Errorf("%s with %q: the open reports are %+v: %v", c.key, c.now, l.Read().Open(), err)
 		}
+	}
+}
+
+func TestOldAgeOfReports(t *testing.T) {
+	l, dir := openLedger(t)
+	auditor := NewAuditor(nil, l, dir, zerolog.Nop())
+	const own = "0001-forked"
+	if err := os.MkdirAll(dir.Path("archive", own), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	history := bootstrap.Ledger{Lost: []bootstrap.LostWrites{{Board: "a", Archive: own, Settled: true},
+		{Board: "dead", Archive: "0002-forked"}}}
+	for n := range 5000 {
+		history.Lost = append(history.Lost, bootstrap.LostWrites{Board: "b", Archive: fmt.Sprint(n), Settled: true, Seq: 9})
+	}
+	l.Merge(history)
+	var s bootstrap.State
+	s.Self.ID = "a"
+	if err := auditor.audit(t.Context(), s); err != nil {
+		t.Fatal(err)
+	}
+	auditor.Dismiss("0002-forked")
+	changed := l.ChangedAt()
+	l.Merge(history) // from a board that drops nothing
+	stored, err := dir.Ledger()
+	if _, kept := stored.Report("a", own); err != nil || !kept || len(stored.Lost) > 300 || len(stored.Open()) > 0 {
+		t.Errorf("%d reports, %d open, its own kept: %v, %v", len(stored.Lost), len(stored.Open()), kept, err)
+	}
+	if !l.ChangedAt().Equal(changed) {
+		t.Error("the ledger was written again")
 	}
 }

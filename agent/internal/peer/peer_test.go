@@ -164,4 +164,11 @@ func TestARecordThatDoesNotFitHoldsUpNoOther(t *testing.T) {
 		len(got) > discovery.MaxMessage || !strings.Contains(log.String(), "large") {
 		t.Errorf("shared %.400s, and logged %s", got, &log)
 	}
+	if p := r.Unshared(); p.ID != "gossip/records" || !strings.HasSuffix(p.Fault, ": large") {
+		t.Errorf("it warns: %+v", p)
+	}
+	peer.Offer(r, large, "small again")
+	if p := r.Unshared(); p.ID != "" {
+		t.Errorf("it still warns: %+v", p)
+	}
 }

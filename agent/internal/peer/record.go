@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/discovery"
+	"muster/internal/problem"
 )
 
 // Record names data that every board merges from all others. It travels in gossip's state exchange, which runs at first
@@ -19,6 +21,7 @@ type Record[T any] string
 type sharedState struct {
 	plan    []byte
 	offered map[string][]byte
+	leftOut []string // what did not fit into the last payload
 
 	names    []string // of the records, in their order
 	merge    []handler
@@ -86,7 +89,8 @@ func (s *sharedState) publish(t Transport) error {
 	}
 	fields := [][]byte{s.plan}
 	payload, err := message(s.plan)
-	if err != nil {
+	if s.leftOut = nil; err != nil {
+		s.leftOut = []string{"plan"}
 		return err
 	}
 	for _, name := range s.names {
@@ -98,12 +102,25 @@ func (s *sharedState) publish(t Transport) error {
 		longer, tooLarge := message(more...)
 		if tooLarge != nil {
 			err = errors.Join(err, fmt.Errorf("left out the record %q: %w", name, tooLarge))
+			s.leftOut = append(s.leftOut, name)
 			continue
 		}
 		fields, payload = more, longer
 	}
 	t.SetShared(payload)
 	return err
+}
+
+// Unshared warns of the records that do not fit into the state exchange.
+func (r *Router) Unshared() problem.Problem {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.shared.leftOut) == 0 {
+		return problem.Problem{}
+	}
+	return problem.RecordsTooLarge.Found(fmt.Sprintf("Muster's own records exceed %d KiB, so boards that are new or "+
+		"were offline do not receive these from this board: %s", discovery.MaxMessage>>10,
+		strings.Join(r.shared.leftOut, ", ")))
 }
 
 // Announce sends this board's own news of a record to the living boards at once.

@@ -27,6 +27,7 @@ type Replica[T Mergeable[T]] struct {
 
 	mu      sync.Mutex
 	value   T
+	trim    func(T) T // nil: nothing is dropped
 	changed time.Time
 	failed  time.Time // when saving last failed; zero: the value is on disk
 	unsent  bool      // Add has changed the value since the last Spread
@@ -68,10 +69,22 @@ func (p *Replica[T]) Add(news T) { p.update(true, func(v T) T { return v.Merge(n
 // Set replaces the value. It is for a record that only the loop changes.
 func (p *Replica[T]) Set(next T) { p.update(false, func(T) T { return next }) }
 
+// Limit applies trim to the value, and to the result of every later change. What another board still sends then causes
+// no write.
+func (p *Replica[T]) Limit(trim func(T) T) {
+	p.mu.Lock()
+	p.trim = trim
+	p.mu.Unlock()
+	p.update(false, func(v T) T { return v })
+}
+
 func (p *Replica[T]) update(own bool, change func(T) T) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	next := change(p.value)
+	if p.trim != nil && (!own || !next.Equal(p.value)) { // the loop adds nothing new in most passes
+		next = p.trim(next)
+	}
 	if next.Equal(p.value) {
 		return
 	}

@@ -16,6 +16,7 @@ import (
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/diagnosis"
+	"muster/integration/scenarios/internal/terminal"
 	"muster/internal/testtier"
 )
 
@@ -224,10 +225,17 @@ func TestCorrupt_NoMajority(t *testing.T) {
 	healed(f, 3, c.Leader)
 }
 
-// The owner follows the hint: one voter is gone for good, and the other two differ.
+// The owner follows the hint from a laptop: one voter is gone for good, and the other two differ.
 func TestCorrupt_TheOwnerChooses(t *testing.T) {
 	testtier.Long(t)
-	f, p, c := rotting(t, 3, 3)
+	f := fleet.New(t, 3)
+	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3}
+	key := f.Must(f.Board(1), "agent", "owner", "new", "--no-passphrase", "--key", "/tmp/owner.key")
+	secretKey := f.Must(f.Board(1), "cat", "/tmp/owner.key")
+	profile := append(p.YAML(), key+"\n"...)
+	f.Join(profile, f.Boards()...)
+	c := f.AwaitRoles("a cluster", f.Boards(), outside.Settled(3, 0))
+	f.Etcdctl(c.Leader, "put", rottingKey, rottingValue)
 	wrong, right, gone := c.Leader, c.Followers[0], c.Followers[1]
 	goneID := fmt.Sprintf("%x", f.Members(right).IDOf(gone))
 	flip(f, wrong)
@@ -236,11 +244,16 @@ func TestCorrupt_TheOwnerChooses(t *testing.T) {
 	raiseCorrupt(f, right, 0)
 	f.Await("it names the steps", []*boards.Board{right}, outside.WhySays(goneID+": no response"),
 		outside.Advises("agent etcdctl member remove ID", "agent leave", "agent join"))
-	f.Etcdctl(right, "member", "remove", goneID)
-	f.Must(wrong, "agent", "leave", "--yes")
+	gone.PowerOn() // it serves as the laptop until it joins
+	gone.WriteFile("/tmp/lab.yaml", profile, 0o600)
+	gone.WriteFile("/tmp/owner.key", []byte(secretKey+"\n"), 0o600)
+	terminal.At(f, gone).Says("agent status --profile lab.yaml", 0, "agent leave --profile lab.yaml --board BOARD")
+	f.Must(gone, "agent", "etcdctl", "--profile", "/tmp/lab.yaml", "member", "remove", goneID)
+	f.Must(gone, "agent", "leave", "--profile", "/tmp/lab.yaml", "--board", wrong.Hostname, "--key", "/tmp/owner.key",
+		"--yes")
 	f.Eventually("writes resume", f.Accepts(right, "after", "the choice"))
-	f.Rejoin(p, wrong)
-	f.Join(p.YAML(), gone)
+	f.StopAgent(wrong)
+	f.Join(profile, wrong, gone)
 	healed(f, 3, wrong)
 }
 
