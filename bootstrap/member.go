@@ -154,9 +154,7 @@ func decideRunning(s State) Action {
 	}
 	switch {
 	case mayLeave(s):
-		return Action{Do: Wait, Row: Leave,
-			Why:      "this board was asked to leave the cluster, but cannot leave yet: " + LeaveRefusal(s),
-			WaitsFor: []string{"cluster"}, Again: recheckInterval}.advise(problem.OtherVotersOff.Remedy())
+		return cannotLeaveYet(s)
 	case ownURLStale(s):
 		return Action{Do: Wait, Row: Moved, Why: fmt.Sprintf("this board moved to %s, but another member is still "+
 			"registered at that address. Waiting for that member to be updated or removed", s.Self.PeerURL),

@@ -64,16 +64,32 @@ func staysOut(s State) bool {
 		s.Disk.Intent.Do == IntentLeave && nothing
 }
 
+func cannotLeaveYet(s State) Action {
+	p := leaveProblem(s)
+	return Action{Do: Wait, Row: Leave, Why: "this board was asked to leave the cluster, but cannot leave yet: " + p.Fault,
+		WaitsFor: []string{"cluster"}, Again: recheckInterval}.advise(p.Remedy)
+}
+
 func withdrawLeave() Action {
 	return Action{Do: Pledge, Row: Leave, Why: "this board did not leave the cluster in time. Withdrawing the request, " +
 		"so the board stays in the fleet", Again: recheckInterval}
+}
+
+// withoutLeavers hides the members whose boards are leaving. If all voters leave at once, the leader thus stays, and
+// the last two never remove themselves at the same time.
+func withoutLeavers(s State) State {
+	s.Cluster.Members = slices.DeleteFunc(slices.Clone(s.Cluster.Members), func(m Member) bool {
+		p := memberPeer(s, m.ID)
+		return p != nil && p.State == Leave
+	})
+	return s
 }
 
 // leave removes a healthy member that the cluster can do without: it transfers leadership, then gives up the seat. Row
 // removed then archives the data.
 func leave(s State) Action {
 	if s.Etcd.Leader {
-		if m, ok := nextLeader(s); ok {
+		if m, ok := nextLeader(withoutLeavers(s)); ok {
 			return Action{Do: Transfer, Row: Leave,
 				Why:    "this board is leaving the cluster. Transferring leadership to " + nameOf(s, &m),
 				Target: m.ID, Members: s.Cluster.Members, Again: recheckInterval}

@@ -133,6 +133,10 @@ func lifeRows() []row {
 			Wait, "came back with an empty disk"},
 		{"leave", voter, func(s *State) { s.Request = RequestLeave }, Pledge, "asked to leave"},
 		{"leave hands over leadership", leaving, nil, Transfer, "Transferring leadership to b"},
+		{"leave hands over to a voter that stays", leaving, func(s *State) { s.peer("b").State = Leave }, Transfer,
+			"Transferring leadership to c"},
+		{"leave keeps the leader while all others leave", leaving,
+			func(s *State) { s.peer("b").State, s.peer("c").State = Leave, Leave }, Wait, "no other voter can take over"},
 		{"leave tells the others first", leaving, func(s *State) { s.Etcd.Leader = false }, Wait, "its clients to switch"},
 		{"leave lets its clients move", leaving, func(s *State) {
 			s.Etcd.Leader, s.Row, s.Since = false, Leave, s.Now.Add(-leaveNotice+1)
