@@ -79,16 +79,19 @@ func TestRolloutJoinFixedKeys(t *testing.T) {
 	}
 }
 
-// enableAuthByHand gives the cluster an access control that Muster does not suspend when TLS is turned off.
-const enableAuthByHand = "agent access off && agent etcdctl auth enable"
+// enableAuthByHand locks the agents out. It needs a quorum without TLS, because Muster suspends any access control that
+// was on with TLS.
+func enableAuthByHand(t *testing.T, withoutTLS *Board) {
+	t.Helper()
+	awaitShell(t, withoutTLS, "agent etcdctl auth enable 2>&1 | grep -e 'Authentication Enabled' -e 'user name is empty'")
+}
 
-// TestRolloutJoinWithoutTLSByMistake turns TLS off board by board, although access control needs it, and on again.
+// TestRolloutJoinWithoutTLSByMistake turns TLS off board by board, enables access control without it, and turns TLS on again.
 func TestRolloutJoinWithoutTLSByMistake(t *testing.T) {
 	testtier.Long(t)
 	t.Parallel()
 	all := rebootFleet(t, 5, 3, "").Boards()
 	before := awaitPlaces(t, "founded", 3, all...)
-	must(t, all[0], "sh", "-c", enableAuthByHand)
 	must(t, all[0], "agent", "etcdctl", "put", "before", "1")
 	// One voter comes last, when the other two have a quorum without TLS and cannot grant it the restart lock.
 	var voters, standbys []int
@@ -105,6 +108,9 @@ func TestRolloutJoinWithoutTLSByMistake(t *testing.T) {
 		}
 		must(t, all[i], "sh", "-c", joinEdited, "sh", withoutTLS)
 		await(t, "one more board has restarted", all[i:i+1], restartedSince(before[i:]))
+		if i == voters[1] {
+			enableAuthByHand(t, all[i])
+		}
 	}
 	plain := await(t, "every board warns", all, outside.Reports("access"))
 	each(t, all, func(b *Board) error {
@@ -123,7 +129,6 @@ func TestRolloutJoinWithoutTLSStopsHalfway(t *testing.T) {
 	t.Parallel()
 	all := rebootFleet(t, 5, 3, "").Boards()
 	before := awaitPlaces(t, "founded", 3, all...)
-	must(t, all[0], "sh", "-c", enableAuthByHand)
 	plain := boardsInRole(t, all, "voter")[:2]
 	var ids, names []string
 	for _, b := range plain {
@@ -131,6 +136,7 @@ func TestRolloutJoinWithoutTLSStopsHalfway(t *testing.T) {
 		names = append(names, b.Hostname())
 		must(t, b, "sh", "-c", joinEdited, "sh", withoutTLS)
 	}
+	enableAuthByHand(t, plain[0])
 	slices.Sort(ids)
 	others := slices.DeleteFunc(slices.Clone(all), func(b *Board) bool { return slices.Contains(plain, b) })
 	await(t, "the others name them", others, outside.Says(names...), outside.Each(func(s outside.Status) error {
