@@ -137,11 +137,11 @@ func TestSignedCommandsOnABadCard(t *testing.T) {
 	awaitShell(t, bad, `agent status -o json | grep '"disk/full"'`)
 	refusesAll("full")
 	must(t, bad, "systemctl", "is-enabled", "muster")
-	w := f.write(all[1])
+	// No client writes meanwhile, because that would stop this board's etcd, and make it the easier case.
 	must(t, bad, "rm", "/usr/local/sbin/card-fault")
 	must(t, bad, "sh", "-c", fillRoot)
 	reboots(bad)
-	w.stop()
+	must(t, all[1], "agent", "etcdctl", "put", "after", "the reboot")
 
 	t.Log("the reboot has left no lock behind")
 	must(t, bad, "rm", "/filler")
