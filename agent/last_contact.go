@@ -58,7 +58,7 @@ func (a *Agent) hearMissed(_ string, seconds float64) {
 	if !a.board.abrupt || a.reports.missed || before <= 0 {
 		return
 	}
-	e.Text = "another board lost contact with this board " + control.Span(before) + " before the agent started"
+	e.Text = "another board noticed that this board was offline " + control.Span(before) + " before the agent started"
 	a.reports.missed = true
 	a.reports.events.Add(e)
 }

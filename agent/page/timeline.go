@@ -22,8 +22,9 @@ const (
 	unanswered = "unanswered"
 	// gap is how an unknown period is drawn if the text mentions it.
 	gap = "gap"
-	// detection is about how long the other boards take to notice that one has lost power.
-	detection = 10 * time.Second
+	// detection allows for the time that the other boards take to notice that one has lost power, which is longest when
+	// several fail together. A gap that begins too early is better than a healthy bar that is wrong.
+	detection = 20 * time.Second
 	// maxStrips limits the strips for boards.
 	maxStrips = 12
 	// together is the time within which boards behind one failed switch are all detected as gone.

@@ -236,7 +236,7 @@ func TestAPowerCutIsAGapFromItsTime(t *testing.T) {
 		missed float64 // seconds before the restart at 12:01
 		want   string
 	}{
-		"a short cut":                  {30, "No data for 45 seconds at 12:00,"},
+		"a short cut":                  {30, "No data for 55 seconds at 12:00,"},
 		"a long cut":                   {3600, "No data from 11:00 to 12:01,"},
 		"missed before the last event": {6 * 3600, "No data from 08:00 to 12:01,"},
 	} {

@@ -104,8 +104,8 @@ func TestPage_NeverShowsAnOldVerdict(t *testing.T) {
 	second.Plug()
 	current(tabs...)
 
-	// The board's last event must be well before the cut, or that event would give the time away.
-	time.Sleep(30 * time.Second)
+	// A gap that began at the board's last event would now exceed two minutes, and be worded as "from … to …".
+	time.Sleep(90 * time.Second)
 	cut := time.Now()
 	boards.Vanish(b, second)
 	stale(tabs...)
@@ -114,9 +114,7 @@ func TestPage_NeverShowsAnOldVerdict(t *testing.T) {
 	second.PowerOn()
 	f.Return(b, second)
 	current(secure)
-	away := time.Since(cut).Seconds()
-	secure.Await(fmt.Sprintf(`((gap) => gap && gap[1] * (gap[2] === "minute" ? 60 : 1) <= Math.max(60, %f + 15) && (gap[2] === "minute" || gap[1] >= 30))
-		(/Writes:.*(?:No data|most recently) for (\d+) (second|minute)/.exec(document.body.innerText))`, away))
+	secure.Await(`/Writes:.*(No data|most recently) for ([3-5]\d seconds|[12] minute)/.test(document.body.innerText)`)
 	chromium.Open(strings.TrimSpace(f.Must(b, "agent", "page")), 1280, 1100).Photograph("gap-1280")
 
 	// A board that closes its sockets.
