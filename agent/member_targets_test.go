@@ -164,12 +164,13 @@ func TestBoardAtItsLocalEndpoint(t *testing.T) {
 	}
 }
 
-// TestClientsLeaveAMemberBeforeItEnds: the local endpoint drains its clients before a graceful stop of etcd.
+// TestClientsLeaveAMemberBeforeItEnds: without TLS, the local endpoint drains its clients before a graceful stop of
+// etcd. With TLS, the member does that itself.
 func TestClientsLeaveAMemberBeforeItEnds(t *testing.T) {
 	at := loopback(t, 2)
 	local := netip.AddrPortFrom(at[1], 2379).String()
 	profile := writeProfile(t, profiles.NewOptions{Cluster: "lab", Boards: 3, Voters: 3}, "mdns: true", "mdns: false",
-		"local_endpoint: 127.0.0.1:2379", "local_endpoint: "+local)
+		"local_endpoint: 127.0.0.1:2379", "local_endpoint: "+local, "tls: true", "tls: false")
 	a := openManual(t, t.TempDir(), "one", at[0], profile)
 	a.ensureFleet(a.ctx)
 	eventually(t, "the endpoint listens", a.fleet.endpoint.Listening)
