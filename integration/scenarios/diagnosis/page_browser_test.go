@@ -34,7 +34,7 @@ func TestPage_FromHealthyToNoQuorum(t *testing.T) {
 	if strings.Contains(page, `id="repair"`) {
 		t.Errorf("a healthy fleet has something to repair:\n%s", page)
 	}
-	photograph(t, b, "healthy", 860)
+	photograph(t, b, "healthy", 900)
 
 	for _, follower := range c.Followers {
 		boards.Vanish(follower)

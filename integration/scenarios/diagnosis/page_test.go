@@ -93,7 +93,7 @@ func TestPage_TheSwitchIsOffBriefly(t *testing.T) {
 			return nil
 		}
 	}
-	f.Eventually("a quiet start", timelineMatches(`No interruption seen`))
+	f.Eventually("a quiet start", timelineMatches(`(?s)No interruption seen.*the cluster accepts writes`))
 	for _, b := range f.Boards() {
 		b.Unplug()
 	}
