@@ -43,8 +43,9 @@ func ReadExported(dir string) (e Exported, err error) {
 		}
 		return f
 	}
-	e.CA, e.Cert, e.Key = read(caFile), read(certFile), read(keyFile)
+	// The settings come first, so that a reissue keeps them if another file is missing.
 	e.Endpoints, e.User, e.Password = parseEnvironment(read(envFile).Content)
+	e.CA, e.Cert, e.Key = read(caFile), read(certFile), read(keyFile)
 	if err != nil {
 		return e, err
 	}

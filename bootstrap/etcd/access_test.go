@@ -42,7 +42,9 @@ func TestNextAccessStep(t *testing.T) {
 	}{
 		"a new cluster":               {web, unused(secure(ofOld)), accessMigrate},
 		"a new cluster, second step":  {web, unused(secure(migrated)), accessTurnOn},
-		"a new cluster without TLS":   {web, unused(plain(ofOld)), accessSettled},
+		"a new cluster without TLS":   {web, unused(plain(ofOld)), accessMigrate},
+		"the same, second step":       {web, unused(plain(migrated)), accessSettled},
+		"an old cluster without TLS":  {web, plain(ofOld), accessSettled},
 		"it is on":                    {web, unused(secure(on)), accessSettled},
 		"the owner has turned it off": {web, unused(secure(off)), accessSettled},
 		"the first member with TLS":   {web, accessFacts{tls: true, unused: true}, accessSettled},

@@ -62,7 +62,9 @@ func nextAccessStep(setup AccessSetup, f accessFacts) accessStep {
 	// No certificate works without TLS, so none needs keys in order to keep working. If access control has been on before,
 	// 0.6.0 may have suspended it, which leaves no other trace.
 	suspended := !f.tls && !f.enabled && f.hasRoot
-	if !f.recorded && (step != accessSettled || suspended) {
+	// Without this record, a new cluster without TLS would later be taken for one of 0.5.0.
+	newWithoutTLS := !f.tls && !f.enabled && f.unused
+	if !f.recorded && (step != accessSettled || suspended || newWithoutTLS) {
 		return accessMigrate
 	}
 	return step
@@ -225,7 +227,11 @@ func takeAccessStep(ctx context.Context, s *etcdserver.EtcdServer, step accessSt
 		if !f.tls && f.hasRoot {
 			return access.recordMigration(ctx, f.accessRecords)
 		}
-		_, err := access.migrate(ctx, f.accessRecords, applications)
+		granted, err := access.migrate(ctx, f.accessRecords, applications)
+		if len(granted) > 0 {
+			s.Logger().Warn("the data is from before access control, so these applications were given all keys. Check " +
+				"them with `agent access list`: " + strings.Join(granted, ", "))
+		}
 		return err
 	case accessFollow:
 		return access.follow(ctx, f.accessRecords)

@@ -156,6 +156,12 @@ func TestCertificate_ChangingTheRoleKeepsTheGateway(t *testing.T) {
 	}
 	f.Must(b, "sh", "-ac", ". "+dir+"env && agent etcdctl --command-timeout=30s "+fleet.SlowLogin+" put db/a 1")
 
+	f.Must(b, "rm", dir+"key.pem")
+	f.Must(b, "agent", "cert", "issue", "db", "--for", "nobody")
+	if !strings.Contains(files(), "ETCDCTL_USER") {
+		t.Error("the repair of a missing file has dropped the login")
+	}
+
 	f.Must(b, "agent", "cert", "issue", "db", "--gateway=false", "--for", "nobody")
 	if strings.Contains(files(), "ETCDCTL_USER") {
 		t.Error("--gateway=false has kept the login")

@@ -40,8 +40,8 @@ type issueOptions struct {
 	control.Application
 	roles   []string
 	account string // whom an application on this board runs as
-	// namesGateway says that the command has --gateway, be it true or false.
-	namesGateway bool
+	// These say that the command has --gateway or --days, whatever the value.
+	namesGateway, namesDays bool
 }
 
 func (g *Group) certIssueCommand() *cobra.Command {
@@ -80,7 +80,8 @@ every setting that you do not name: the permissions, the number of days, and
   agent cert issue patroni --gateway --role /service/:rw --for postgres`,
 		Args: cli.WithUsage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.Name, o.namesGateway = args[0], cmd.Flags().Changed("gateway")
+			o.Name = args[0]
+			o.namesGateway, o.namesDays = cmd.Flags().Changed("gateway"), cmd.Flags().Changed("days")
 			if err := o.check(); err != nil {
 				return err
 			}

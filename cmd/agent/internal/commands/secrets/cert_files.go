@@ -65,7 +65,7 @@ func (g *Group) inheritFromRoom(o *issueOptions) error {
 
 // inherit gives a reissue every setting of the old certificate that the command does not name.
 func (o *issueOptions) inherit(old applications.Exported, listed control.Certificate) {
-	if listed.Until != nil && o.Days == 0 {
+	if listed.Until != nil && !o.namesDays {
 		o.Days = max(1, int(math.Round(listed.Until.Sub(listed.Issued).Hours()/24)))
 	}
 	if !o.namesGateway {

@@ -15,7 +15,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"muster/agent/applications"
+	"muster/agent/control"
 	"muster/cmd/agent/internal/agenttest"
 	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
@@ -99,6 +102,17 @@ func TestCertOut_RenewsOnlyItsOwnFiles(t *testing.T) {
 				t.Errorf("the application's group has lost the key: %v, %v", info, err)
 			}
 		})
+	}
+}
+
+func TestReissueKeepsOnlyTheDaysThatAreNotNamed(t *testing.T) {
+	issued := time.Now()
+	listed := control.Certificate{Issued: issued, Until: new(issued.Add(3 * 24 * time.Hour))}
+	for named, want := range map[bool]int{false: 3, true: 0} {
+		o := issueOptions{namesDays: named}
+		if o.inherit(applications.Exported{}, listed); o.Days != want {
+			t.Errorf("--days 0 is named: %v. The certificate gets %d days, want %d", named, o.Days, want)
+		}
 	}
 }
 
