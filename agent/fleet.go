@@ -152,7 +152,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	})
 	if at := p.Etcd.LocalEndpoint; at.IsValid() && !a.board.config.memberIsLocalEndpoint(p) {
 		f.endpoint = endpoint.New(at, a.slot, a.board.log)
-		f.endpoint.MembersDrain = p.Etcd.TLS
+		f.endpoint.OwnMemberDrains = p.Etcd.TLS
 		a.etcd.Drain = f.endpoint.Leave
 		f.workers.begin("the local endpoint", func() { f.endpoint.Run(ctx) })
 	}

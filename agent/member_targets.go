@@ -97,7 +97,7 @@ func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others
 		switch {
 		case p.Space&bootstrap.SignDefragmenting != 0:
 			busy = append(busy, host(p.ClientURL))
-		case p.State == bootstrap.Leave:
+		case p.State == bootstrap.Leave, p.Restarts && !p.Drains:
 			m.Leaving = append(m.Leaving, host(p.ClientURL))
 		case p.Restarts:
 			m.Restarting = append(m.Restarting, host(p.ClientURL))

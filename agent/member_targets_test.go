@@ -28,8 +28,10 @@ func TestClientsGoWhereTheyAreServed(t *testing.T) {
 		change func(*bootstrap.Peer)
 		want   endpoint.Members
 	}{
-		"a healthy member":              {func(*bootstrap.Peer) {}, others},
-		"one that restarts soon":        {func(p *bootstrap.Peer) { p.Restarts = true }, endpoint.Members{Restarting: []string{at}}},
+		"a healthy member":       {func(*bootstrap.Peer) {}, others},
+		"one that restarts soon": {func(p *bootstrap.Peer) { p.Restarts = true }, leaving},
+		"one that sends its clients away": {func(p *bootstrap.Peer) { p.Restarts, p.Drains = true, true },
+			endpoint.Members{Restarting: []string{at}}},
 		"one that leaves the cluster":   {func(p *bootstrap.Peer) { p.State = bootstrap.Leave }, leaving},
 		"one that is not seen":          {func(p *bootstrap.Peer) { p.Alive = false }, none},
 		"one whose etcd is not running": {func(p *bootstrap.Peer) { p.Healthy = false }, none},

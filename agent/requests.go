@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"muster/agent/control"
 	"muster/agent/internal/api"
 	"muster/bootstrap"
 	"muster/internal/problem"
@@ -115,10 +116,17 @@ func (a *Agent) handleRequest(o api.Request) {
 
 // recordIntent persists the action's intent.
 func (a *Agent) recordIntent(_ context.Context, act bootstrap.Action) error {
+	withdrawsLeave := a.board.record.Intent.Do == bootstrap.IntentLeave && act.Intent.Do == ""
 	next := a.board.record
 	next.Intent = act.Intent
 	if err := a.board.dir.Keep(&a.board.record, next); err != nil {
 		return err
+	}
+	if withdrawsLeave {
+		// The board's state does not change, so nothing else would record this.
+		a.board.log.Warn().Msg(act.Why)
+		a.reports.events.Add(control.Event{Kind: "state", Name: string(act.Row), Role: bootstrap.Role(a.board.state),
+			Text: act.Why})
 	}
 	a.requests.Begun(act.Intent)
 	if act.Intent.Do == "" {

@@ -131,6 +131,8 @@ const noQuorumWithout = ", so the cluster would lose quorum without this board"
 
 func leaveProblem(s State) problem.Problem {
 	switch {
+	case s.Disk.Intent.Do == "" && s.Disk.WriteFault() != "":
+		return problem.DiskStopsCommand.Refuses("this board's disk " + s.Disk.WriteFault() + ", so it cannot leave")
 	case s.Disk.State == DiskEmpty && s.Plan == nil && s.Founding.Promised != "":
 		return problem.RequestRefused.Found("the cluster is still being created, and this board may be chosen as an " +
 			"initial member. Try again once the cluster is running")

@@ -84,6 +84,7 @@ func TestLeaveRefusal(t *testing.T) {
 		{"while no quorum answers", voter, func(s *State) { s.Cluster = Cluster{} }, "no quorum is reachable"},
 		{"on an old list", voter, func(s *State) { s.Cluster.AsOf = t0.Add(-time.Minute) }, "no quorum is reachable"},
 		{"the only voter", voter, func(s *State) { s.Cluster = list("a") }, "only voter"},
+		{"a full disk", voter, func(s *State) { s.Disk.Unwritable = FaultFull }, "disk is full"},
 		{"one of two, the other is well", voter, func(s *State) { s.Cluster = list("a", "b") }, ""},
 		{"one of two, the other is not", voter,
 			func(s *State) { s.Cluster, s.peer("b").Healthy = list("a", "b"), false }, "b is not healthy"},

@@ -46,7 +46,7 @@ func EncodeMetadata(p Peer, most int) ([]byte, error) {
 		func() { p.Suspects = "" },                                  // other boards are witnesses too
 		func() { p.Checks = quote.Cut(p.Checks, CheckTagLength+1) }, // one is enough to make the board unhealthy
 		func() { p.Version = "" }, func() { p.State = p.State.ifActedOn() },
-		func() { p.PowersOff, p.Abrupt = false, false }, func() { p.OutOfMemory = false },
+		func() { p.PowersOff, p.Abrupt, p.Drains = false, false, false }, func() { p.OutOfMemory = false },
 		func() { p.Load, p.TooSmallMiB, p.Starved = 0, 0, false },
 		func() { p.Downgrading, p.Shortage, p.Unwritable = false, "", false },
 		func() { p.Checks = "" }, func() { p.Worst = SharedWarning{} },

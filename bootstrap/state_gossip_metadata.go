@@ -1,6 +1,9 @@
 package bootstrap
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // Peer is another board of the fleet: the fields of its gossip metadata, followed by gossip's view of the board.
 //
@@ -60,6 +63,8 @@ type Peer struct {
 	Mislists string `json:"Mislists" gossip:"o"`
 	// It has a restart pending.
 	Restarts bool `json:"Restarts" gossip:"R"`
+	// Its member will send its clients away before that restart, so other boards need not close their connections.
+	Drains bool `json:"Drains,omitempty" gossip:"dr"`
 	// It is powering off, or has done so.
 	PowersOff bool `json:"PowersOff,omitempty" gossip:"po"`
 	// Its agent has just started, and the one before did not stop cleanly.
@@ -237,6 +242,7 @@ func Metadata(s State, o Own) Peer {
 	}
 	p.Healthy, p.Alarms, p.AlarmOf, p.ShutOut = Healthy(s), s.Etcd.Alarms, s.Etcd.AlarmOf, s.Etcd.ShutOut
 	p.AccessOverdue = accessOverdue(s)
+	p.Drains = p.Restarts && strings.HasPrefix(s.Etcd.PeerURL, "https://")
 	p.Space, p.PowersOff = spaceSigns(s), s.Restart.PowersOff
 	p.Downgrading, p.Shortage, p.Unwritable = s.Etcd.Downgrading, s.Disk.Shortage, !s.Disk.writable()
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict

@@ -69,7 +69,7 @@ func (e *Proxy) Leave() {
 		return
 	}
 	e.aimAt("", e.others)
-	if e.MembersDrain {
+	if e.OwnMemberDrains {
 		e.mu.Unlock()
 		return
 	}

@@ -125,12 +125,12 @@ func TestLeavesAMemberThatWillRestart(t *testing.T) {
 	stays, _ := member(t, "stays")
 	e.Aim(Members{Others: []string{soon}}, time.Minute)
 	_, c := says(t, e)
-	e.Aim(Members{Restarting: []string{soon}}, time.Minute)
+	e.Aim(Members{Leaving: []string{soon}}, time.Minute)
 	io.WriteString(c, "still\n")
 	if line, err := bufio.NewReader(c).ReadString('\n'); line != "still\n" {
 		t.Fatalf("there is no other one: echo %q, %v", line, err)
 	}
-	e.Aim(Members{Others: []string{stays}, Restarting: []string{soon}}, time.Minute)
+	e.Aim(Members{Others: []string{stays}, Leaving: []string{soon}}, time.Minute)
 	mustEndSoon(t, c)
 	for range 5 {
 		if got, _ := says(t, e); got != "stays\n" {
@@ -143,7 +143,7 @@ func TestLeavesAMemberThatWillRestart(t *testing.T) {
 func TestLeavesTheDrainingToMembersThatDoIt(t *testing.T) {
 	e := startEndpoint(t)
 	e.mu.Lock()
-	e.MembersDrain = true
+	e.OwnMemberDrains = true
 	e.mu.Unlock()
 	own, _ := member(t, "own")
 	stays, _ := member(t, "stays")

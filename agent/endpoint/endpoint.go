@@ -33,9 +33,8 @@ type Proxy struct {
 	Address netip.AddrPort
 	// Verify, if set before the proxy runs, must approve each new connection to a member before it carries a byte.
 	Verify func(ctx context.Context, member string) bool
-	// MembersDrain, if set before the proxy runs, says that a member which stops on request sends its clients away by
-	// itself. Unlike a connection that the proxy closes, that fails no request.
-	MembersDrain bool
+	// OwnMemberDrains, if set before the proxy runs, says that this board's member sends its clients away before it stops.
+	OwnMemberDrains bool
 
 	slot    Slot
 	log     zerolog.Logger

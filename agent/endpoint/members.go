@@ -19,8 +19,9 @@ const (
 type Members struct {
 	Own     string   // this board's; "" if it has none that is well
 	Others  []string // on other boards
-	Leaving []string // about to be removed: they count where there are no others
-	// Restarting are about to stop on request. They also count where there are no others.
+	Leaving []string // about to end: they count where there are no others
+	// Restarting are like Leaving, but send their clients away themselves. Unlike a connection that the proxy closes,
+	// that fails no request.
 	Restarting []string
 	Foreign    []string // members of other clusters: they get no client, whoever served at their address before
 	// LastResort are the cluster's other running voters, this board's own first. They have no leader, or are unhealthy
@@ -83,9 +84,7 @@ func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 		return !missing.IsZero() && now.Sub(missing) >= patience
 	})
 	missing = e.dropMissing(well)
-	e.drain(func(r *relay) bool {
-		return slices.Contains(to.Leaving, r.backend) || !e.MembersDrain && slices.Contains(to.Restarting, r.backend)
-	}, false)
+	e.drain(func(r *relay) bool { return slices.Contains(to.Leaving, r.backend) }, false)
 	if to.Own != "" && now.Sub(e.homeSince) > homeAfter {
 		e.homeSince = now
 		e.drain(func(r *relay) bool { return r.backend != to.Own }, false)

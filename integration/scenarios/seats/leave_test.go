@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -160,4 +161,7 @@ func TestLeave_WithdrawnAfterAPowerCut(t *testing.T) {
 	f.Await("it no longer leaves", []*boards.Board{b}, outside.InState("restart"))
 	f.AwaitMembers("nothing changed", c.Leader, fleet.SameIDs(before))
 	f.MustKeep(0, f.Boards()...)
+	if events := f.Must(b, "agent", "events"); !strings.Contains(events, "Withdrawing") {
+		t.Errorf("no event records the withdrawal:\n%s", events)
+	}
 }

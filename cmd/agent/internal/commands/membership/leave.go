@@ -31,7 +31,9 @@ only copy of its data, or while a rollout is changing this board.
 
 The agent has 30 seconds to remove the member. If it cannot, or if it restarts
 or loses power first, it withdraws the request and the board stays in the fleet
-(exit code 5). The service is disabled only after the board has left.
+(exit code 5). That needs a quorum, which shows that the member is still there.
+A board whose member has been removed or replaced by then stays out. The service
+is disabled only after the board has left.
 
 Interrupting the command does not stop the agent. If the board then leaves, run
 the command again to stop and disable the service. Until then its agent stays
@@ -118,7 +120,7 @@ func (g *Group) requestLeave(ctx context.Context, before control.Status, timeout
 	announce()
 	watch := leaveWatch{accepted: before.Board.State == output.StateLeave && before.Board.Leaving}
 	last, ended := g.FollowOperation(ctx, timeout, before, g.OperationProgress, say, watch.ended)
-	unknown := problem.Hint(`the agent withdraws the request unless it can remove the member within 30s. Check with ` +
+	unknown := problem.Hint(`the agent does not begin to remove the member later than 30s after the request. Check with ` +
 		`"agent status". If the board has left, run "agent leave" again to stop and disable the service`)
 	switch {
 	case ended:
