@@ -161,7 +161,9 @@ func TestLeavesTheDrainingToMembersThatDoIt(t *testing.T) {
 
 // An idle gRPC client has often sent the last bytes, which are a window update. It must not hold up a restart.
 func TestSignalsAreNoRequests(t *testing.T) {
-	record := func(payload int) []byte { return append([]byte{23, 3, 3}, make([]byte, 19+payload)...) }
+	record := func(payload int) []byte {
+		return append([]byte{23, 3, 3, 0, byte(17 + payload)}, make([]byte, 17+payload)...)
+	}
 	r := &relay{client: new(net.TCPConn), member: new(net.TCPConn), recordLatency: func(string, time.Duration) {}}
 	for _, step := range []struct {
 		what  string
@@ -171,6 +173,7 @@ func TestSignalsAreNoRequests(t *testing.T) {
 	}{
 		{"a small request", r.client, record(37), true},
 		{"the answer to an earlier ping", r.member, record(17), true},
+		{"two signals in one read", r.member, append(record(13), record(17)...), true},
 		{"the response", r.member, record(60), false},
 		{"a window update and a ping", r.client, record(30), false},
 		{"a request without TLS", r.client, []byte("who?\n"), true},

@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"encoding/binary"
 	"errors"
 	"io"
 	"net"
@@ -188,11 +189,18 @@ func (r *relay) heard(from *net.TCPConn, data []byte) {
 	r.exchanges.Store(n + 1) // no race: only the side that is due to send stores it
 }
 
-// onlySignals reports whether data is a TLS record that is too short for a request or a response. gRPC follows most
-// responses with a window update and a ping, and the ping's answer may come after the next request.
+// onlySignals reports whether data consists of TLS records that are too short for a request or a response. gRPC follows
+// most responses with a window update and a ping, and the ping's answer may come after the next request.
 func onlySignals(data []byte) bool {
-	const applicationData, recordOverhead, windowUpdate, ping = 23, 22, 13, 17
-	return data[0] == applicationData && len(data) <= recordOverhead+windowUpdate+ping
+	const applicationData, header, sealing, windowUpdate, ping = 23, 5, 17, 13, 17
+	for len(data) >= header && data[0] == applicationData {
+		size := int(binary.BigEndian.Uint16(data[3:]))
+		if size > sealing+windowUpdate+ping || header+size > len(data) {
+			return false
+		}
+		data = data[header+size:]
+	}
+	return len(data) == 0
 }
 
 // arrival is what came over a connection. It borrows its buffer only once there is something to read, so that an idle
