@@ -19,8 +19,8 @@ import (
 
 // derivedWarnings are not shared, because every board finds them by itself, in this source.
 var derivedWarnings = map[string][]string{
-	"the gossip metadata of the board at fault": {"access", "alarm/corrupt", "alarm/space", "application/down",
-		"application/failing", "disk/peer", "downgrade", "link/loss", "memory", "memory/clients", "memory/data",
+	"the gossip metadata of the board at fault": {"access", "access/pending", "alarm/corrupt", "alarm/space",
+		"application/down", "application/failing", "disk/peer", "downgrade", "link/loss", "memory", "memory/clients", "memory/data",
 		"memory/keys", "memory/leases", "memory/quota", "memory/revisions", "memory/standby", "profiles", "secret",
 		"settings", "space", "version/too-old"},
 	"gossip's list of boards": {"flapping", "gossip/crowded", "profile/unmatched"},
