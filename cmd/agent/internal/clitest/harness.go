@@ -153,7 +153,8 @@ func Eventually(t *testing.T, what string, condition func() bool) {
 	t.Helper()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	deadline := time.NewTimer(30 * time.Second)
+	// The demo's tour starts dozens of processes, which takes half a minute with the race detector on a busy machine.
+	deadline := time.NewTimer(3 * time.Minute)
 	defer deadline.Stop()
 	for !condition() {
 		select {
