@@ -15,6 +15,7 @@ var (
 	fencedCode   = regexp.MustCompile("(?ms)^```.*?^```")
 	markdownLink = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	headingLine  = regexp.MustCompile(`(?m)^#+ (.+)$`)
+	namedAnchor  = regexp.MustCompile(`<a id="([^"]+)">`)
 	notInAnchor  = regexp.MustCompile(`[^\pL\pN _-]`)
 )
 
@@ -76,7 +77,7 @@ func manualPages(t *testing.T) []string {
 	var pages []string
 	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "*/DESIGN.md", "*/*/DESIGN.md",
 		"*/*/*/DESIGN.md",
-		"integration/README.md", "packaging/README.md", "bootstrap/etcd/UPGRADING.md"} {
+		"integration/README.md", "integration/*/README.md", "packaging/README.md", "bootstrap/etcd/UPGRADING.md"} {
 		found, err := fs.Glob(os.DirFS(root), pattern)
 		if err != nil {
 			t.Fatal(err)
@@ -92,11 +93,14 @@ func prose(t *testing.T, page string) string {
 	return fencedCode.ReplaceAllString(document(t, page), "")
 }
 
-// anchors returns the fragments that GitHub gives to the headings of a page.
+// anchors returns the fragments that GitHub gives to the headings of a page, and those that the page names itself.
 func anchors(markdown string) []string {
 	var all []string
 	for _, m := range headingLine.FindAllStringSubmatch(markdown, -1) {
 		all = append(all, strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
+	}
+	for _, m := range namedAnchor.FindAllStringSubmatch(markdown, -1) {
+		all = append(all, m[1])
 	}
 	return all
 }

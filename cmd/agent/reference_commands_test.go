@@ -23,14 +23,10 @@ func TestReferenceOfTheCommands(t *testing.T) {
 }
 
 // referencePage is a generated document.
-type referencePage struct {
-	strings.Builder
-	shared []*pflag.Flag // the flags that the page describes only once
-}
+type referencePage struct{ strings.Builder }
 
 func (p *referencePage) line(format string, args ...any) { fmt.Fprintf(p, format+"\n", args...) }
 func (p *referencePage) paragraph(text string)           { p.line("%s\n", fill(text)) }
-func (p *referencePage) code(text string)                { p.line("```text\n%s\n```\n", text) }
 func (p *referencePage) text() string                    { return strings.TrimRight(p.String(), "\n") + "\n" }
 
 // fill wraps a paragraph at 120 columns. No line may begin with "- ", which Markdown reads as a list.
@@ -61,19 +57,19 @@ func documented(cmd *cobra.Command) []*cobra.Command {
 }
 
 func commandsMarkdown(t *testing.T, root *cobra.Command) string {
-	p := referencePage{shared: sharedFlags(t, root)}
-	p.line("# Command reference\n")
-	p.paragraph("Generated from the help texts in `cmd/agent` by `go test ./cmd/agent -update`. Do not edit.")
-	p.paragraph("Run `agent COMMAND [flags]`. The program is also installed as `muster`. `agent COMMAND --help` and " +
-		"`agent help COMMAND` print the texts below, and `agent --version` is `agent version`. " +
-		"[Global flags](#global-flags) and [exit codes](#exit-codes) apply to all commands.")
-	var commands []*cobra.Command
+	var p referencePage
+	shared := sharedFlags(t, root)
+	p.line("# Commands\n")
+	p.paragraph("This is an index of the commands. For a command's description, flags and examples, run " +
+		"`agent COMMAND --help`, or read its manual page on a board, such as `man agent-snapshot-export`. The program " +
+		"is also installed as `muster`.")
+	p.paragraph("The tables name each command's own flags. Many commands also take [shared flags](#shared-flags). " +
+		"The [global flags](#global-flags) and the [exit codes](#exit-codes) apply to all of them.")
 	for _, group := range root.Groups() {
-		p.line("| %s | |\n|---|---|", strings.TrimSuffix(group.Title, ":"))
+		p.line("## %s\n\n| command | what it does | flags |\n|---|---|---|", strings.TrimSuffix(group.Title, ":"))
 		for _, command := range documented(root) {
 			if command.GroupID == group.ID {
-				p.line("| [`%s`](#agent-%[1]s) | %s |", command.Name(), markdown(command.Short))
-				commands = append(commands, command)
+				p.command(command, shared)
 			}
 		}
 		p.line("")
@@ -88,8 +84,12 @@ func commandsMarkdown(t *testing.T, root *cobra.Command) string {
 		"terminal. `NO_COLOR` or `TERM=dumb` turns colour off.")
 
 	p.line("## Shared flags\n")
-	p.paragraph("Many commands have these flags in common. Each command lists the ones that it takes.")
-	p.flags(p.shared)
+	p.paragraph("Many commands have these flags in common. A command's `--help` lists the ones that it takes.")
+	p.line("| flag | default | meaning |\n|---|---|---|")
+	for _, f := range shared {
+		p.flag(f)
+	}
+	p.line("")
 
 	p.line("## Files\n")
 	p.paragraph("A file named `-` means standard input or output, and `./-` is a file of that name. An " +
@@ -106,44 +106,28 @@ func commandsMarkdown(t *testing.T, root *cobra.Command) string {
 	p.line("")
 	p.paragraph("An error goes to standard error as `agent: COMMAND: reason`, followed by `hint: next step` where " +
 		"there is one. With `-o json`, standard output holds only JSON. `agent etcdctl` exits with etcdctl's codes.")
-
-	for _, command := range commands {
-		p.command(command, "##")
-	}
+	p.paragraph("This page is generated from the commands in `cmd/agent` by `go test ./cmd/agent -update`. Do not edit it.")
 	return p.text()
 }
 
-func (p *referencePage) command(command *cobra.Command, heading string) {
-	p.line("%s %s\n", heading, command.CommandPath())
-	p.paragraph(markdown(command.Short) + ".")
-	if command.HasAvailableSubCommands() {
-		p.code(command.CommandPath() + " COMMAND [flags]")
-	} else if takesArguments(command) {
-		p.code(command.UseLine())
-	}
-	// Indented lines are a block of their own, even without blank lines around them.
-	long := regexp.MustCompile(`(?m)(^  .*\n?)+`).ReplaceAllString(command.Long, "\n$0\n")
-	for _, block := range regexp.MustCompile(`\n\n+`).Split(strings.Trim(long, "\n"), -1) {
-		if strings.HasPrefix(block, "  ") {
-			p.code(unindent(block))
-		} else if block != "" {
-			p.paragraph(markdown(block))
+// command writes the rows of a command and of those below it. Each row has an anchor for links from other pages.
+func (p *referencePage) command(command *cobra.Command, shared []*pflag.Flag) {
+	var own []string
+	command.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden && !isAmong(f, shared) {
+			own = append(own, "`--"+f.Name+"`")
 		}
-	}
-	p.commandFlags(command)
-	if command.HasExample() {
-		p.line("Examples:\n")
-		p.code(unindent(command.Example))
-	}
+	})
+	usage := strings.ReplaceAll(strings.TrimPrefix(command.UseLine(), "agent "), " [flags]", "")
+	p.line("| <a id=%q></a>`%s` | %s | %s |", strings.ReplaceAll(command.CommandPath(), " ", "-"), cell(usage),
+		markdown(command.Short), strings.Join(own, " "))
 	for _, below := range documented(command) {
-		p.command(below, heading+"#")
+		p.command(below, shared)
 	}
 }
 
-// takesArguments reports whether a command's usage line says more than its heading.
-func takesArguments(command *cobra.Command) bool {
-	return strings.TrimSuffix(command.UseLine(), " [flags]") != command.CommandPath()
-}
+// cell escapes what would end a cell of a table.
+func cell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
 
 // sharedFlags returns the flags that the page describes only once, as a command that has them declares them.
 func sharedFlags(t *testing.T, root *cobra.Command) []*pflag.Flag {
@@ -166,42 +150,11 @@ func sharedFlags(t *testing.T, root *cobra.Command) []*pflag.Flag {
 	return shared
 }
 
-// isShared compares more than the name, because the --profile of join, for example, has another meaning.
-func (p *referencePage) isShared(f *pflag.Flag) bool {
-	return slices.ContainsFunc(p.shared, func(s *pflag.Flag) bool {
+// isAmong compares more than the name, because the --profile of join, for example, has another meaning.
+func isAmong(f *pflag.Flag, flags []*pflag.Flag) bool {
+	return slices.ContainsFunc(flags, func(s *pflag.Flag) bool {
 		return s.Name == f.Name && s.Usage == f.Usage && s.DefValue == f.DefValue
 	})
-}
-
-// commandFlags describes a command's own flags, and only names the shared ones.
-func (p *referencePage) commandFlags(command *cobra.Command) {
-	var own []*pflag.Flag
-	var shared []string
-	command.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Hidden {
-			return
-		}
-		if p.isShared(f) {
-			shared = append(shared, "`--"+f.Name+"`")
-			return
-		}
-		own = append(own, f)
-	})
-	p.flags(own)
-	if len(shared) > 0 {
-		p.paragraph("[Shared flags](#shared-flags): " + strings.Join(shared, ", "))
-	}
-}
-
-func (p *referencePage) flags(flags []*pflag.Flag) {
-	if len(flags) == 0 {
-		return
-	}
-	p.line("| flag | default | meaning |\n|---|---|---|")
-	for _, f := range flags {
-		p.flag(f)
-	}
-	p.line("")
 }
 
 func (p *referencePage) flag(f *pflag.Flag) {
@@ -217,7 +170,6 @@ func (p *referencePage) flag(f *pflag.Flag) {
 		meaning = m[1]
 		byDefault = markdown(m[2])
 	}
-	cell := strings.NewReplacer("|", `\|`).Replace
 	p.line("| `%s` | %s | %s |", cell(name), byDefault, cell(markdown(meaning)))
 }
 
@@ -225,5 +177,3 @@ func (p *referencePage) flag(f *pflag.Flag) {
 func placeholder(value string) string {
 	return cmp.Or(map[string]string{"word": "WORD", "string": "TEXT", "int": "N", "duration": "DURATION"}[value], value)
 }
-
-func unindent(text string) string { return regexp.MustCompile(`(?m)^  `).ReplaceAllString(text, "") }

@@ -45,12 +45,12 @@ func TestOwnersFindEveryProblem(t *testing.T) {
 	const name = "docs/reference/status.md"
 	var warnings, checks [][]string
 	for _, k := range explained(problem.Warning) {
-		warnings = append(warnings, []string{k.ID, string(k.Grade), k.Meaning, cmp.Or(usualRemedy(k), "–")})
+		warnings = append(warnings, []string{k.ID, string(k.Grade), k.Meaning})
 	}
 	for _, k := range explained(problem.Check) {
 		checks = append(checks, []string{k.ID, string(k.Grade), k.Meaning})
 	}
-	page := withTable(t, document(t, name), []string{"warning", "grade", "meaning", "usual remedy"}, warnings)
+	page := withTable(t, document(t, name), []string{"warning", "grade", "meaning"}, warnings)
 	page = withTable(t, page, []string{"check", "usual grade", "what it finds"}, checks)
 	clitest.Generated(t, filepath.Join(root, name), page)
 }

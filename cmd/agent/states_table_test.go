@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -16,7 +15,7 @@ import (
 
 // TestManualListsTheStates writes the manual's table of states from the catalogue, which has an entry for each row.
 func TestManualListsTheStates(t *testing.T) {
-	const page, head = "docs/reference/status.md", "| state | shown as | meaning | what to do |\n|---|---|---|---|\n"
+	const page, head = "docs/reference/status.md", "| state | shown as | meaning |\n|---|---|---|\n"
 	table, rows := head, bootstrap.Rows()
 	for _, kind := range problem.Kinds(problem.State) {
 		row := bootstrap.Row(kind.ID)
@@ -33,8 +32,7 @@ func TestManualListsTheStates(t *testing.T) {
 		if slices.ContainsFunc(shown, func(words string) bool { return len(words) > inspect.TitleWidth }) {
 			t.Errorf("one of %q does not fit the column of agent events", shown)
 		}
-		table += fmt.Sprintf("| %s | %s | %s | %s |\n", row, strings.Join(shown, "; "), kind.Meaning,
-			cmp.Or(kind.Remedy, "nothing"))
+		table += fmt.Sprintf("| %s | %s | %s |\n", row, strings.Join(shown, "; "), kind.Meaning)
 	}
 	if len(rows) > 0 {
 		t.Errorf("internal/problem/states.go lacks %v", rows)

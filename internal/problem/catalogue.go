@@ -91,9 +91,7 @@ func define(class Class, k Kind) *Kind {
 	if k.Class = class; k.Scope == "" {
 		k.Scope = OfBoard
 	}
-	if class != State {
-		k.template = parseTemplate(k.Remedy)
-	}
+	k.template = parseTemplate(k.Remedy)
 	kinds, index[kindKey{class, k.ID}] = append(kinds, &k), &k
 	return &k
 }
