@@ -105,11 +105,12 @@ search: ## the open-ended suites in turn, with new seeds; FOR=90m starts none af
 # The scripts that set up applications.
 SETUPS = $(shell grep -rlE '^\#( shellcheck shell=|!/bin/(ba)?sh)' packaging/applications)
 
-lint: ## gofmt, go vet, staticcheck, and shellcheck for the applications' setups
+lint: ## gofmt, go vet, go fix, staticcheck, and shellcheck for the applications' setups
 	@$(call need,shellcheck,shellcheck)
 	shellcheck --external-sources $(SETUPS)
 	@out=$$("$$($(GO) env GOROOT)/bin/gofmt" -l .) && test -z "$$out" || { echo "gofmt would change: $$out"; exit 1; }
 	$(GO) vet ./...
+	$(GO) fix -diff ./...
 	$(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
 
 # The builds fill Go's cache. Otherwise several scenarios would compile the same code at the same time.

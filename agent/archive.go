@@ -87,7 +87,7 @@ func (b *board) recordArchiveIntent(act bootstrap.Action, rec *recovery) error {
 		return err
 	}
 	in := statedir.Archiving{Life: statedir.NewLife(), Left: act.Leaves,
-		Entry: statedir.Entry{Name: name, Reason: statedir.ReasonFor(b.state, act)}}
+		Name: name, Reason: statedir.ReasonFor(b.state, act)}
 	if act.Remake {
 		in.Life, in.Plan, in.Remake = rec.life, rec.plan, true
 	}

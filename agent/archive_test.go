@@ -52,9 +52,9 @@ func dirWithData(t *testing.T, dir, profile string, l loss) (plan *founding.Plan
 		founderAt("three", "c1", "10.0.0.3"))
 	fleet := loadProfile(t, profile).Fleet()
 	b := statedir.Record{ID: boardID("one"), Fingerprints: hardware.Labelled("one").Fingerprints, Fleet: &fleet,
-		Record: bootstrap.Record{Life: "a1a1a1a1a1a1a1a1", Seq: 7,
-			Past:    bootstrap.Past{Born: true, Readdressed: true, Doubted: true},
-			Yielded: []string{"feed"}}}
+		Life: "a1a1a1a1a1a1a1a1", Seq: 7,
+		Born: true, Readdressed: true, Doubted: true,
+		Yielded: []string{"feed"}}
 	if l.act.Leaves {
 		b.Intent.Do = bootstrap.IntentLeave
 	}
@@ -223,7 +223,7 @@ func TestGiveUpIsFinishedByTheNextStart(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					in = &statedir.Archiving{Entry: statedir.Entry{Name: names[0], Reason: r},
+					in = &statedir.Archiving{Name: names[0], Reason: r,
 						Life: second.board.record.Life}
 				}
 				mustBeArchived(t, second.board.dir, l, plan, *in)
@@ -348,7 +348,7 @@ func TestLastCopyIsNotClearedByAnOlderAnswer(t *testing.T) {
 			end := bootstrap.LogPosition{Term: 2, Index: 9}
 			p.board.disk = bootstrap.Disk{State: bootstrap.DiskMember, Signature: bootstrap.MatchSame,
 				Hardware: bootstrap.MatchSame, Cluster: id, Member: "m1", Log: end}
-			list := etcd.MemberList{ClusterID: id, Members: []etcd.Member{{Member: bootstrap.Member{ID: "m2"}}}}
+			list := etcd.MemberList{ClusterID: id, Members: []etcd.Member{{ID: "m2"}}}
 			p.fleet.monitor.Record(list, time.Now().Add(-time.Second))
 			left := func() int {
 				p.board.state = bootstrap.Fold(p.board.state, p.observe(time.Now()))

@@ -40,7 +40,7 @@ type maintenance struct {
 }
 
 func newMaintenance() maintenance {
-	return maintenance{task: task{timeout: maintenanceTimeout, results: make(chan outcome, 1), cancel: func() {}}}
+	return maintenance{timeout: maintenanceTimeout, results: make(chan outcome, 1), cancel: func() {}}
 }
 
 // startMaintenance begins a Compact, Defragment or ClearSpace in the background.

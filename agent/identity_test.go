@@ -97,7 +97,7 @@ func TestNewAddressAtEachBootIsTheSameBoard(t *testing.T) {
 	s := newDir(t)
 	id := trait(hardware.KindMachineID, "1", hardware.Weak)
 	first := statedir.Record{ID: "a", Fingerprints: []hardware.Fingerprint{trait(hardware.KindMAC, "0", ""),
-		trait(hardware.KindMachineID, "1", "")}, Record: bootstrap.Record{Life: "a1", Past: bootstrap.Past{Born: true}}}
+		trait(hardware.KindMachineID, "1", "")}, Life: "a1", Born: true}
 	if err := write(s, "board.json", first); err != nil {
 		t.Fatal(err)
 	}

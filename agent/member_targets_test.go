@@ -47,7 +47,7 @@ func TestClientsGoWhereTheyAreServed(t *testing.T) {
 	} {
 		p := bootstrap.Peer{Alive: true, Healthy: true, Cluster: "lab", ClientURL: "https://" + at}
 		c.change(&p)
-		got, urls := serving(bootstrap.State{Observation: bootstrap.Observation{Peers: []bootstrap.Peer{p}}}, "lab",
+		got, urls := serving(bootstrap.State{Peers: []bootstrap.Peer{p}}, "lab",
 			"https://10.0.0.1:2379")
 		c.want.LastResort = slices.Concat([]string{"10.0.0.1:2379"}, c.want.LastResort)
 		if !reflect.DeepEqual(got, c.want) {
@@ -83,7 +83,7 @@ func TestTheAgentAsksMembersThatAdmitIt(t *testing.T) {
 		{[]bootstrap.Peer{secure, plain}, secure.ClientURL},
 		{[]bootstrap.Peer{plain}, plain.ClientURL},
 	} {
-		s := bootstrap.State{Observation: bootstrap.Observation{Peers: c.peers}}
+		s := bootstrap.State{Peers: c.peers}
 		forClients, urls := serving(s, "lab", "")
 		if len(forClients.Others) != len(c.peers) {
 			t.Errorf("of %d members, clients use %q", len(c.peers), forClients.Others)
@@ -96,11 +96,11 @@ func TestTheAgentAsksMembersThatAdmitIt(t *testing.T) {
 }
 
 func TestAVoterThatIsDownDisplacesNoneThatShutsTheAgentsOut(t *testing.T) {
-	s := bootstrap.State{}
-	s.Peers = []bootstrap.Peer{
-		{Alive: true, Role: "voter", Cluster: "lab", ClientURL: "https://down:2379"},
-		{Alive: true, Role: "voter", Cluster: "lab", ClientURL: "https://a:2379", ShutOut: true},
-	}
+	s := bootstrap.State{
+		Peers: []bootstrap.Peer{
+			{Alive: true, Role: "voter", Cluster: "lab", ClientURL: "https://down:2379"},
+			{Alive: true, Role: "voter", Cluster: "lab", ClientURL: "https://a:2379", ShutOut: true},
+		}}
 	if got := votersURLs(s, "lab"); len(got) != len(s.Peers) {
 		t.Errorf("%q", got)
 	}
@@ -251,14 +251,14 @@ func TestSocketOfAnEndpointThatIsOffNowIsClosed(t *testing.T) {
 }
 
 func TestAnElectionLeavesTheVotersOfALargeFleetAsTheyAre(t *testing.T) {
-	s := bootstrap.State{}
-	s.Peers = []bootstrap.Peer{
-		{Alive: true, Role: "voter", Cluster: "c1", ClientURL: "https://a:2379", Healthy: true},
-		{Alive: true, Role: "voter", Cluster: "c1", ClientURL: "https://leaderless:2379"},
-		{Role: "voter", Cluster: "c1", ClientURL: "https://gone:2379"},
-		{Alive: true, Role: "learner", Cluster: "c1", ClientURL: "https://learner:2379"},
-		{Alive: true, Role: "voter", Cluster: "c2", ClientURL: "https://foreign:2379", Healthy: true},
-	}
+	s := bootstrap.State{
+		Peers: []bootstrap.Peer{
+			{Alive: true, Role: "voter", Cluster: "c1", ClientURL: "https://a:2379", Healthy: true},
+			{Alive: true, Role: "voter", Cluster: "c1", ClientURL: "https://leaderless:2379"},
+			{Role: "voter", Cluster: "c1", ClientURL: "https://gone:2379"},
+			{Alive: true, Role: "learner", Cluster: "c1", ClientURL: "https://learner:2379"},
+			{Alive: true, Role: "voter", Cluster: "c2", ClientURL: "https://foreign:2379", Healthy: true},
+		}}
 	if got := votersURLs(s, "c1"); !slices.Equal(got, []string{"https://a:2379", "https://leaderless:2379"}) {
 		t.Errorf("%q", got)
 	}

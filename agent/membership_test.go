@@ -78,7 +78,7 @@ func TestOperateWithoutAMember(t *testing.T) {
 
 // listed returns a member list entry with these peer URLs.
 func listed(id string, urls ...string) etcd.Member {
-	m := etcd.Member{Member: bootstrap.Member{ID: id}, PeerURLs: urls}
+	m := etcd.Member{ID: id, PeerURLs: urls}
 	if len(urls) > 0 {
 		m.PeerURL = urls[0]
 	}

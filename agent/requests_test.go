@@ -93,8 +93,8 @@ func TestOnlyItsOwnerBringsALeftBoardBack(t *testing.T) {
 		s := dirOf(t, dir)
 		if err := write(s, "board.json", statedir.Record{ID: boardID("one"),
 			Fingerprints: hardware.Labelled("one").Fingerprints,
-			Record: bootstrap.Record{Life: "a1",
-				Past: bootstrap.Past{Intent: bootstrap.Intent{Do: bootstrap.IntentLeft}}}}); err != nil {
+			Life:         "a1",
+			Intent:       bootstrap.Intent{Do: bootstrap.IntentLeft}}); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := newAgent(Config{StateDir: dir, Identity: "one", Profile: profile, Restarted: again,
@@ -118,7 +118,7 @@ func TestRequestIsJudgedByTheLoop(t *testing.T) {
 	}
 	<-taken
 	// A board with data and no running member has something to give up.
-	a.board.state.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Past: bootstrap.Past{Born: true}}
+	a.board.state.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Born: true}
 	taken = make(chan struct{})
 	go func() { a.handleRequest(<-a.server.Requests); close(taken) }()
 	why, err := a.server.Request(t.Context(), bootstrap.RequestYield)

@@ -6,7 +6,7 @@ import (
 )
 
 func TestLedgersMergeInAnyOrder(t *testing.T) {
-	first := LostWrites{Board: "a", Name: "pi-a", Archive: "0001-forked-a1", Suspicion: Suspicion{Since: 8}}
+	first := LostWrites{Board: "a", Name: "pi-a", Archive: "0001-forked-a1", Since: 8}
 	counted, dismissed := first.Compared(300), first
 	dismissed.Settled = true
 	ledger := func(w LostWrites, revision int64) Ledger {

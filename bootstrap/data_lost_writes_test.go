@@ -188,9 +188,9 @@ func TestAnOldCardAfterAnUnattendedRestore(t *testing.T) {
 
 func TestAnEntryThatWasNeverComparedOnlyMayHoldLostWrites(t *testing.T) {
 	for w, want := range map[LostWrites]string{
-		{}:                                   "pi-a may have committed",
-		{Counted: true, Keys: 1}:             "pi-a has committed",
-		{Suspicion: Suspicion{Forked: true}}: "pi-a has committed",
+		{}:                       "pi-a may have committed",
+		{Counted: true, Keys: 1}: "pi-a has committed",
+		{Forked: true}:           "pi-a has committed",
 	} {
 		s := voter()
 		w.Name = "pi-a"
@@ -227,7 +227,7 @@ func TestWhichKeysAreLost(t *testing.T) {
 // 0.2.0 counted the keys that came after the end of an entry's data as deleted there, and a stored ledger may still
 // hold such a count. A restore that trusted it would remove those keys.
 func TestADoubtfulStoredCountNamesNoRestoreThatDeletes(t *testing.T) {
-	old := LostWrites{Board: "a", Name: "pi-a", Archive: "0001", Suspicion: Suspicion{Since: 8}, Keys: 2, Counted: true,
+	old := LostWrites{Board: "a", Name: "pi-a", Archive: "0001", Since: 8, Keys: 2, Counted: true,
 		Present: true, Seq: 1}
 	own := old.Compared(2)
 	wentBack := own // 0.2.0 kept the JSON keys that it did not know, and counted again

@@ -27,13 +27,13 @@ func TestOnlyAFallingRevisionOfOneClusterIsARewind(t *testing.T) {
 
 func TestTheWarningOfForgottenWrites(t *testing.T) {
 	found := func(l Ledger, r Rewind, warnings ...problem.Problem) Ledger {
-		return Rewound(State{Observation: Observation{Ledger: l}, Warnings: warnings}, r)
+		return Rewound(State{Ledger: l, Warnings: warnings}, r)
 	}
 	rewind := func(cluster string, from, to int64) Ledger {
 		return found(Ledger{}, RevisionRead{from, cluster}.Then(RevisionRead{to, cluster}))
 	}
-	fork := Ledger{Lost: []LostWrites{{Board: "b", Archive: "0001-forked", Suspicion: Suspicion{Forked: true}}}}
-	inFlight := Ledger{Lost: []LostWrites{{Board: "b", Archive: "0001", Suspicion: Suspicion{Forked: true, Unsure: true}}}}
+	fork := Ledger{Lost: []LostWrites{{Board: "b", Archive: "0001-forked", Forked: true}}}
+	inFlight := Ledger{Lost: []LostWrites{{Board: "b", Archive: "0001", Forked: true, Unsure: true}}}
 	first := rewind("c", 100, 60)
 	for name, c := range map[string]struct {
 		news []Ledger

@@ -89,14 +89,13 @@ func list(ids ...string) Cluster {
 
 // empty is board a of a fleet of 4 with 3 voters: fresh, alone, at 10.0.0.1.
 func empty() State {
-	return State{Observation: Observation{
+	return State{
 		Now:  t0,
 		Want: Want{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: 10 * time.Minute},
 		Self: Self{ID: "a", Life: "a1", Name: "a", Address: "10.0.0.1", PeerURL: "https://10.0.0.1:2380",
 			Patience: 3 * time.Second},
 		Disk: Disk{State: DiskEmpty, Hardware: MatchSame, Watched: true},
-		Etcd: Etcd{Proc: ProcStopped},
-	}, Settled: t0.Add(-time.Minute)}
+		Etcd: Etcd{Proc: ProcStopped}, Settled: t0.Add(-time.Minute)}
 }
 
 // voter is board a with its data, etcd running and leading.
@@ -104,7 +103,7 @@ func voter() State {
 	s := empty()
 	s.Plan = plan()
 	s.Disk = Disk{State: DiskMember, Cluster: planID(), Member: memberID("a"), PeerURL: s.Self.PeerURL,
-		Hardware: MatchSame, Signature: MatchSame, Past: Past{Born: true}, Watched: true}
+		Hardware: MatchSame, Signature: MatchSame, Born: true, Watched: true}
 	s.Etcd = Etcd{Proc: ProcRunning, Quorum: QuorumHeld, Leader: true, PeerURL: s.Self.PeerURL,
 		Progress: active("a", "b", "c")}
 	s.Peers = []Peer{with(peer("b", 2), holding(planID())), with(peer("c", 3), holding(planID())),

@@ -104,7 +104,7 @@ func diskRows() []row {
 		}, Start, "is being retried"},
 		{"resume clears a database cut off", empty, func(s *State) {
 			s.Plan, s.Disk = plan(), Disk{State: DiskDamaged, Unlogged: true, Hardware: MatchSame, Watched: true,
-				Past: Past{Intent: begun()}}
+				Intent: begun()}
 		}, Start, "is being retried"},
 		{"damaged without our intent", empty, func(s *State) {
 			s.Plan, s.Disk = plan(), Disk{State: DiskDamaged, Unlogged: true, Hardware: MatchSame, Watched: true}

@@ -66,7 +66,7 @@ func TestLowDiskDoesNotFlap(t *testing.T) {
 
 func TestDefragmentationDoesNotCountItsCopyTwice(t *testing.T) {
 	var s State
-	s.Space = LocalSpace{Database: Database{InUse: 1 << 30}, Defragmenting: true}
+	s.Space = LocalSpace{InUse: 1 << 30, Defragmenting: true}
 	s.Disk.Volume = Volume{Size: 32 << 30, Free: 600 << 20}
 	if got := volumeVerdict(s); got != "disk/low weak" {
 		t.Error(got)

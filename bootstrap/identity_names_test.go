@@ -43,8 +43,8 @@ func TestNamesAreUnique(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			s := State{Observation: Observation{Self: Self{ID: "aaaaaaaa", Name: "pi"},
-				Peers: tt.peers, Plan: tt.plan}}
+			s := State{Self: Self{ID: "aaaaaaaa", Name: "pi"},
+				Peers: tt.peers, Plan: tt.plan}
 			if got := BoardNames(s); !maps.Equal(got, tt.want) {
 				t.Errorf("got %v, want %v", got, tt.want)
 			}
@@ -67,8 +67,8 @@ func TestMembersAreCalledAsTheirBoardsAreNow(t *testing.T) {
 		{"not started", "", "pi2", other, "pi2"},
 		{"this board", "pi1", "", self, "cellar"},
 	} {
-		s := State{Observation: Observation{Self: Self{ID: self, Name: "cellar"}}}
-		s.MemberHosts = []MemberHost{{Member: "77", Board: c.board}}
+		s := State{Self: Self{ID: self, Name: "cellar"},
+			MemberHosts: []MemberHost{{Member: "77", Board: c.board}}}
 		if c.host != "" {
 			s.Peers = []Peer{{ID: other, Name: c.host}}
 		}
@@ -89,8 +89,8 @@ func TestStandbyIsToldFromTheVoterWhoseNameItTook(t *testing.T) {
 }
 
 func TestABoardIsCalledByItsIDOnlyIfItsNameIsUnknown(t *testing.T) {
-	s := State{Observation: Observation{Self: Self{ID: "1", Name: "own"}, Peers: []Peer{{ID: "2", Name: "peer"}},
-		Plan: &founding.Plan{Founders: []founding.Founder{{Board: "3", Name: "initial"}}}}}
+	s := State{Self: Self{ID: "1", Name: "own"}, Peers: []Peer{{ID: "2", Name: "peer"}},
+		Plan: &founding.Plan{Founders: []founding.Founder{{Board: "3", Name: "initial"}}}}
 	for id, want := range map[string]string{"1": "own", "2": "peer", "3": "initial", "4": "4"} {
 		if got := s.nameByID(id); got != want {
 			t.Errorf("board %s is called %s, want %s", id, got, want)

@@ -101,7 +101,7 @@ func restartRows() []row {
 			s.Restart.Since = t0
 		}, RestartAgent, "restart requested"},
 		{"restart/asked without a profile", func() State {
-			return State{Observation: Observation{Now: t0, Restart: RestartRequest{Since: t0}}}
+			return State{Now: t0, Restart: RestartRequest{Since: t0}}
 		}, nil, RestartAgent, ""},
 		{"restart/asked a learner", follower, func(s *State) { s.Etcd.Learner = true }, RestartAgent, ""},
 		{"restart/asked a learner lets the leader hear of it", follower,

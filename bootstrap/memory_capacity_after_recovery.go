@@ -8,11 +8,11 @@ import (
 // NextCapacity is what a cluster holds that this board makes anew: this board votes, and the other seats go to the
 // largest boards that are on.
 func NextCapacity(s State) Capacity {
-	c := Capacity{WeakestMember: WeakestMember{Memory: s.Self.Memory}, Board: s.Self.Name}
+	c := Capacity{Memory: s.Self.Memory, Board: s.Self.Name}
 	var others []Capacity
 	for _, p := range s.Peers {
 		if mib := memoryOf(p, s.MemberHosts); p.Alive && p.Vote != VoteNever && mib > 0 {
-			others = append(others, Capacity{WeakestMember: WeakestMember{Memory: mib << 20}, Board: peerName(s, p)})
+			others = append(others, Capacity{Memory: mib << 20, Board: peerName(s, p)})
 		}
 	}
 	slices.SortFunc(others, func(a, b Capacity) int {

@@ -35,7 +35,7 @@ func (n MemoryNeed) fit(mib int64) fit {
 // needOf inverts [LoadLimit] and [Capacity].
 func needOf(load Load, inUse int64) MemoryNeed {
 	const mib = 512
-	limit, holds := LoadLimit(mib<<20), Capacity{WeakestMember: WeakestMember{Memory: mib << 20}}
+	limit, holds := LoadLimit(mib<<20), Capacity{Memory: mib << 20}
 	memoryFor := func(have, most int64) int64 { return have * mib << 10 / most << 10 }
 	least := max(memoryFor(load.Keys, limit.Keys), memoryFor(load.Revisions, limit.Revisions),
 		memoryFor(load.Leases, limit.Leases))

@@ -19,7 +19,7 @@ func TestKeeperPlace(t *testing.T) {
 		{"voter", "voter voter standby -", 2, -1}, {"voter", "- - standby voter", 2, 1}, {"voter", "- - - -", 1, 0},
 		{"voter", "- - voter learner", 2, 0}, {"none", "voter voter - -", 2, -1}, {"learner", "voter voter - -", 5, -1},
 	} {
-		s := State{Observation: Observation{Self: Self{ID: "c"}}}
+		s := State{Self: Self{ID: "c"}}
 		switch c.own {
 		case "standby":
 			s.Disk, s.Row = Disk{State: DiskEmpty, Watched: true}, JoinStandby

@@ -204,7 +204,7 @@ func TestNextPlan(t *testing.T) {
 		Token: p.Token, Founders: p.Founders}).Digest() {
 		t.Errorf("%+v", p)
 	}
-	if third := NextPlan(State{Observation: Observation{Plan: &p}}, f, "other"); third.Generation != 3 ||
+	if third := NextPlan(State{Plan: &p}, f, "other"); third.Generation != 3 ||
 		!slices.Equal(third.Former, []string{s.Disk.Cluster, clusterID(&p)}) || p.Equal(third) {
 		t.Errorf("the one after that: %+v", third)
 	}

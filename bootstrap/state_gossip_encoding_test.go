@@ -79,8 +79,7 @@ func TestEveryFactHasItsKey(t *testing.T) {
 	seen := map[string]string{}
 	var visit func(of reflect.Type)
 	visit = func(of reflect.Type) {
-		for i := range of.NumField() {
-			f := of.Field(i)
+		for f := range of.Fields() {
 			key, _, _ := strings.Cut(f.Tag.Get("gossip"), ",")
 			switch {
 			case key != "" && seen[key] != "":

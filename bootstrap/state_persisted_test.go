@@ -47,12 +47,12 @@ func TestRecord_Noted(t *testing.T) {
 		{"a log of another board", Record{}, Disk{State: DiskMember, Signature: MatchOther}, false},
 		{"a log that somebody put there", Record{}, Disk{State: DiskMember}, false},
 		{"the same, damaged", Record{}, Disk{State: DiskDamaged}, false},
-		{"an unsigned log after founding began", Record{Past: Past{Intent: Intent{Do: IntentFound}}},
+		{"an unsigned log after founding began", Record{Intent: Intent{Do: IntentFound}},
 			Disk{State: DiskMember}, true},
-		{"an unsigned log after a join began", Record{Past: Past{Intent: Intent{Do: IntentJoin}}},
+		{"an unsigned log after a join began", Record{Intent: Intent{Do: IntentJoin}},
 			Disk{State: DiskMember}, true},
-		{"an unsigned log on a board that had one", Record{Past: Past{Born: true}}, Disk{State: DiskMember}, true},
-		{"data that is being archived", Record{Past: Past{Intent: Intent{Do: IntentArchive}}},
+		{"an unsigned log on a board that had one", Record{Born: true}, Disk{State: DiskMember}, true},
+		{"data that is being archived", Record{Intent: Intent{Do: IntentArchive}},
 			Disk{State: DiskMember, Signature: MatchSame}, false},
 	} {
 		got := c.had.Noted(State{}, c.disk)
@@ -85,7 +85,7 @@ func TestBegins(t *testing.T) {
 
 func TestRecord_NextLifeKeepsOnlyWhatWasGivenUp(t *testing.T) {
 	old := Record{Life: "a1", Seq: 4, RaftTiming: 200, Yielded: []string{"c0"},
-		Past: Past{Born: true, Doubted: true, Readdressed: true, Intent: Intent{Do: IntentArchive}}}
+		Born: true, Doubted: true, Readdressed: true, Intent: Intent{Do: IntentArchive}}
 	for name, c := range map[string]struct {
 		got     Record
 		past    Past

@@ -251,7 +251,7 @@ func TestFoldLeavesThePastAlone(t *testing.T) {
 		t.Error("Fold wrote to the state before")
 	}
 	tried := map[string]Try{"d": {At: at(0), Times: 1}}
-	State{Observation: Observation{Now: at(1)}, Tried: tried}.Note(Action{Do: Remove, Board: "e"})
+	State{Now: at(1), Tried: tried}.Note(Action{Do: Remove, Board: "e"})
 	if len(tried) != 1 {
 		t.Error("Note wrote to the state before")
 	}
@@ -284,7 +284,7 @@ func TestFoldFindsAStrayAfterAWhile(t *testing.T) {
 }
 
 func TestNoteKeepsSinceWhileTheRowStays(t *testing.T) {
-	s := State{Observation: Observation{Now: t0}}.Note(Action{Do: Start, Row: FoundAgreed})
+	s := State{Now: t0}.Note(Action{Do: Start, Row: FoundAgreed})
 	s.Now = t0.Add(time.Second)
 	s = s.Note(Action{Do: Wait, Row: FoundAgreed})
 	if !s.Since.Equal(t0) || s.StartedAs != FoundAgreed {

@@ -33,7 +33,7 @@ func TestMargin(t *testing.T) {
 			"writes have stopped: the cluster refuses all writes"},
 		{"a single voter", func(s *State) { s.Cluster.Members = s.Cluster.Members[:1] },
 			"cannot tolerate the loss of its only voter"},
-		{"nothing is known", func(s *State) { *s = State{Observation: Observation{Now: t0}} }, "fault tolerance unknown"},
+		{"nothing is known", func(s *State) { *s = State{Now: t0} }, "fault tolerance unknown"},
 	} {
 		s := voter()
 		tt.edit(&s)

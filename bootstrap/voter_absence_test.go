@@ -120,8 +120,8 @@ func setTimes(v reflect.Value, to time.Time) {
 	case v.Type() == reflect.TypeFor[time.Time]():
 		v.Set(reflect.ValueOf(to))
 	case v.Kind() == reflect.Struct:
-		for i := range v.NumField() {
-			setTimes(v.Field(i), to)
+		for _, field := range v.Fields() {
+			setTimes(field, to)
 		}
 	case v.Kind() == reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))

@@ -101,7 +101,7 @@ func suspects(s State) string {
 func flappingBoards(s State) (boards []string) {
 	witnesses, most := map[string]int{}, 0
 	hear := func(suffixes string) {
-		for _, suffix := range strings.Fields(suffixes) {
+		for suffix := range strings.FieldsSeq(suffixes) {
 			witnesses[suffix]++
 			most = max(most, witnesses[suffix])
 		}

@@ -99,7 +99,7 @@ func TestWhichAbsencesAreDropouts(t *testing.T) {
 	} {
 		s := Fold(State{}, voter().Observation)
 		step := func(after time.Duration, change func(*Peer)) {
-			for _, board := range strings.Fields(tt.boards) { // gossip notices them one by one
+			for board := range strings.FieldsSeq(tt.boards) { // gossip notices them one by one
 				o := s.Observation
 				o.Now, o.Peers = o.Now.Add(after), slices.Clone(o.Peers)
 				change(o.peer(board))

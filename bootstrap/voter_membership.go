@@ -2,6 +2,7 @@ package bootstrap
 
 import (
 	"fmt"
+	"strings"
 
 	"muster/internal/plain"
 	"muster/internal/problem"
@@ -168,29 +169,30 @@ func pendingChangesText(s State) string {
 	if !s.Etcd.Leader || !s.Cluster.known(s.Now) || downgrading(s) { // its warning says why seats wait
 		return ""
 	}
-	text := laggingVoters(s)
+	var text strings.Builder
+	text.WriteString(laggingVoters(s))
 	for _, p := range s.Peers {
 		if s.shownTwice(p) {
-			text += fmt.Sprintf(". Two boards are using, or recently used, the board ID %s (%s), probably because a "+
+			text.WriteString(fmt.Sprintf(". Two boards are using, or recently used, the board ID %s (%s), probably because a "+
 				"disk was copied, so their reports are ignored",
-				p.ID, p.Name)
+				p.ID, p.Name))
 		}
 	}
 	for i := range s.Cluster.Members {
 		if what, after := missedVoter(s, &s.Cluster.Members[i]); what != "" {
-			switch text += nextSentence(what); {
+			switch text.WriteString(nextSentence(what)); {
 			case after == 0:
 			case len(standbys(s)) == 0:
-				text += ", and " + noStandby
+				text.WriteString(", and " + noStandby)
 			case whyNotReplaced(s, s.Cluster.Members[i].ID) != "":
-				text += ", but cannot be replaced yet: " + whyNotReplaced(s, s.Cluster.Members[i].ID)
+				text.WriteString(", but cannot be replaced yet: " + whyNotReplaced(s, s.Cluster.Members[i].ID))
 			default:
-				text += fmt.Sprintf(", and a standby will replace it once that reaches %s", plain.Duration(after))
+				text.WriteString(fmt.Sprintf(", and a standby will replace it once that reaches %s", plain.Duration(after)))
 			}
-			return text
+			return text.String()
 		}
 	}
-	return text + voterCountText(s)
+	return text.String() + voterCountText(s)
 }
 
 // voterCountText explains why the number of voters differs from the profile.

@@ -89,7 +89,7 @@ func (f *strips) seenBy(board int) bootstrap.State {
 	}
 	if own.Data {
 		s.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Cluster: "c", Member: own.ID, PeerURL: own.PeerURL,
-			Hardware: bootstrap.MatchSame, Signature: bootstrap.MatchSame, Past: bootstrap.Past{Born: true},
+			Hardware: bootstrap.MatchSame, Signature: bootstrap.MatchSame, Born: true,
 			Watched: true, Members: s.Cluster.Members}
 		s.Etcd = bootstrap.Etcd{Proc: bootstrap.ProcRunning, Quorum: bootstrap.QuorumHeld, Leader: true,
 			PeerURL: own.PeerURL, Progress: progress, Load: bootstrap.Load{Keys: f.keys, Revisions: f.keys}}

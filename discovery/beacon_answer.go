@@ -128,7 +128,7 @@ func (r *responder) answer(question []byte, from netip.Addr) []byte {
 		asked.Truncated {
 		return nil
 	}
-	m := dns.Msg{MsgHdr: dns.MsgHdr{Id: asked.Id, Response: true, Authoritative: true}, Compress: true}
+	m := dns.Msg{Id: asked.Id, Response: true, Authoritative: true, Compress: true}
 	for _, q := range asked.Question {
 		for _, rr := range r.zone.Load().Records(q) {
 			// A question may be repeated in one message, to get a larger answer.

@@ -144,10 +144,9 @@ func readBeacons(m *dns.Msg, now time.Time) []beaconAnswer {
 			text["v"] != beaconVersion || !plausible(address) {
 			continue
 		}
-		out = append(out, beaconAnswer{port: port, ReceivedBeacon: ReceivedBeacon{
+		out = append(out, beaconAnswer{port: port,
 			Cluster: text["c"], Fingerprint: text["f"], Board: board, Name: quote.Cut(text["n"], maxBeaconField),
-			Address: address, Seen: now, Replaced: readReplaced(text),
-		}})
+			Address: address, Seen: now, Replaced: readReplaced(text)})
 	}
 	return out
 }

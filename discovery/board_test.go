@@ -160,7 +160,7 @@ func ourGoroutines() string {
 	b := make([]byte, 4<<20)
 	b = b[:runtime.Stack(b, true)]
 	var out []string
-	for _, stack := range strings.Split(string(b), "\n\n") {
+	for stack := range strings.SplitSeq(string(b), "\n\n") {
 		ours := strings.Contains(stack, "muster/discovery") || strings.Contains(stack, "hashicorp/")
 		if ours && !strings.Contains(stack, "testing.tRunner") && !strings.Contains(stack, "testing.(*T).Run") {
 			out = append(out, stack)

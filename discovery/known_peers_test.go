@@ -16,7 +16,7 @@ import (
 
 func living(n int, address string) Peer {
 	a := netip.MustParseAddrPort(address)
-	return Peer{Metadata: Metadata{Board: boardID(n)}, Address: a.Addr(), Port: int(a.Port()), Alive: true}
+	return Peer{Board: boardID(n), Address: a.Addr(), Port: int(a.Port()), Alive: true}
 }
 
 func TestKnownPeersAreSeldomWritten(t *testing.T) {

@@ -34,7 +34,7 @@ mkdir -p dist
 for arch in amd64 arm64; do echo >"dist/muster_${DEB_VERSION:-$(packaging/version.sh)}_$arch.deb"; done`)
 
 	// PATH has only these, so that a test can take Go away.
-	for _, name := range strings.Fields("make sh sed tr find dirname install ln mkdir rm chmod cat date") {
+	for name := range strings.FieldsSeq("make sh sed tr find dirname install ln mkdir rm chmod cat date") {
 		program, err := exec.LookPath(name)
 		if err == nil {
 			err = os.Symlink(program, filepath.Join(c.tools, name))

@@ -24,7 +24,7 @@ func TestRebootWindow(t *testing.T) {
 		if again := parse(t, string(p.YAML(true))); w.String() != c.want || again.Reboot.Window != w {
 			t.Errorf("%s is %s, and printed and read again %s; want %s", c.text, w, again.Reboot.Window, c.want)
 		}
-		for _, clock := range strings.Fields(c.open + " " + c.closed) {
+		for clock := range strings.FieldsSeq(c.open + " " + c.closed) {
 			if at, _ := time.Parse("15:04", clock); w.Contains(at) != strings.Contains(c.open, clock) {
 				t.Errorf("%s at %s: open is %v", c.text, clock, w.Contains(at))
 			}

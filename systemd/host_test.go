@@ -82,8 +82,7 @@ func onHost(dir string, call []string) int {
 	if err != nil {
 		o.Err, o.NoSystemd = err.Error(), errors.Is(err, ErrNoSystemd)
 	}
-	var refused *RefusedError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*RefusedError](err); ok {
 		o.Refused = refused.Hint
 	}
 	if os.Getenv("TEST_ROOM") != "" {

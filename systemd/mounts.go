@@ -7,7 +7,7 @@ import (
 
 // missingMount returns the mount point of the first mount in a Requires= list that is not there, or "".
 func missingMount(ctx context.Context, requires string) (string, error) {
-	for _, unit := range strings.Fields(requires) {
+	for unit := range strings.FieldsSeq(requires) {
 		// The root is always there, and systemctl would take its name for a flag.
 		if !strings.HasSuffix(unit, ".mount") || unit == "-.mount" {
 			continue

@@ -88,7 +88,7 @@ func TestWhatTheAgentRestsOn(t *testing.T) {
 	}
 	// A board must never give up, so muster-mount.service has to retry each status that systemd does not.
 	mount, err := os.ReadFile("muster-mount.service")
-	for _, status := range strings.Fields(strings.Join(has["[Service]RestartPreventExitStatus"], " ")) {
+	for status := range strings.FieldsSeq(strings.Join(has["[Service]RestartPreventExitStatus"], " ")) {
 		if err != nil || !strings.Contains(string(mount), "|failed/"+status) {
 			t.Errorf("nothing starts the agent after exit status %s (%v)", status, err)
 		}

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/profiles"
 )
@@ -141,7 +140,7 @@ func cluster(change func(*Facts)) Facts {
 	f := Facts{Own: "a", Cluster: "c", Said: map[string]etcd.Status{}, Hashes: map[string]etcd.Hash{}}
 	for _, id := range []string{"a", "b", "c"} {
 		f.Members = append(f.Members, etcd.Member{
-			Member:   bootstrap.Member{ID: id, Name: "machine-" + id, Started: true},
+			ID: id, Name: "machine-" + id, Started: true,
 			PeerURLs: []string{"http://" + id + ":2380"}, ClientURLs: []string{"http://" + id + ":2379"}})
 		f.Said[id] = etcd.Status{Version: "3.6.11"}
 		f.Hashes[id] = etcd.Hash{Sum: 7}
@@ -249,7 +248,7 @@ func TestFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := etcd.Member{Member: bootstrap.Member{Name: "board1"}, PeerURLs: []string{"https://10.0.0.1:2380"},
+	m := etcd.Member{Name: "board1", PeerURLs: []string{"https://10.0.0.1:2380"},
 		ClientURLs: []string{"https://10.0.0.1:2379"}}
 	files, err := Ejected{Dir: "/var/lib/etcd", Member: m, Profile: p, RaftTiming: 200}.Files()
 	if err != nil {

@@ -10,7 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
 
@@ -67,7 +66,7 @@ func (p *flagpole) Runs(context.Context, etcd.Member) bool {
 }
 
 func member(id, name string) etcd.Member {
-	return etcd.Member{Member: bootstrap.Member{ID: id, Name: name}}
+	return etcd.Member{ID: id, Name: name}
 }
 
 var both = Facts{Own: "a", Members: []etcd.Member{member("a", "one"), member("b", "two")}}

@@ -86,16 +86,17 @@ func (e Ejected) Files() (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	env := "# Configuration of this etcd member. etcd reads these environment variables when it starts.\n"
+	var env strings.Builder
+	env.WriteString("# Configuration of this etcd member. etcd reads these environment variables when it starts.\n")
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		value, err := quote.Env(variables[name])
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		env += name + "=" + value + "\n"
+		env.WriteString(name + "=" + value + "\n")
 	}
 	unit := fmt.Sprintf(unitText, strings.ReplaceAll(filepath.Join(e.Dir, envName), "%", "%%"))
-	return map[string]string{envName: env, UnitName(e.Profile): unit}, nil
+	return map[string]string{envName: env.String(), UnitName(e.Profile): unit}, nil
 }
 
 // EjectNotes name the addresses that a stock etcd serves differently from the agent. The member's own stay as they are.

@@ -72,7 +72,7 @@ func handleDelete(mux *http.ServeMux, d Deleter) {
 		// Write errors can be ignored, because ctx is cancelled when the client disconnects.
 		lines := json.NewEncoder(w)
 		done, err := d.Delete(ctx, request, func(so Deleted) {
-			_ = lines.Encode(deleteLine{Deletion: Deletion{Deleted: so}})
+			_ = lines.Encode(deleteLine{Deleted: so})
 			_ = http.NewResponseController(w).Flush()
 		})
 		_ = lines.Encode(deleteLine{done, true, errors.Is(err, ErrStalled), lineFailureOf(err)})

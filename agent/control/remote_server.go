@@ -92,7 +92,7 @@ func (s *RemoteServer) Visit(c net.Conn, trust func()) {
 		}
 		trust()
 		from, _ := netip.ParseAddrPort(c.RemoteAddr().String())
-		v := &visit{Conn: secure, wire: tcp, Caller: Caller{Address: from.Addr().Unmap(), Secret: own.Secret}}
+		v := &visit{Conn: secure, wire: tcp, Address: from.Addr().Unmap(), Secret: own.Secret}
 		// Serve returns immediately, while the request is handled in the background.
 		_ = s.http.Serve(&singleConnListener{conn: v, at: c.LocalAddr()})
 	}()

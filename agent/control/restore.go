@@ -196,7 +196,7 @@ func handleRestore(mux *http.ServeMux, k Keeper) {
 			if how.TellWaits {
 				ctx = OnWait(ctx, func(why error) {
 					// The restore continues whether or not the line arrives.
-					_ = json.NewEncoder(w).Encode(restoreLine{Waiting: why.Error(), lineFailure: lineFailure{Steps: problem.Of(why).Remedy.Steps}})
+					_ = json.NewEncoder(w).Encode(restoreLine{Waiting: why.Error(), Steps: problem.Of(why).Remedy.Steps})
 					_ = http.NewResponseController(w).Flush()
 				})
 			}

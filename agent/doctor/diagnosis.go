@@ -76,7 +76,7 @@ func feasible(all []Finding, outage *control.Outage) []Finding {
 
 // OfStatus diagnoses a fleet by what one board sees, without asking the others.
 func OfStatus(s control.Status) Diagnosis {
-	return Diagnose(Observations{Reports: control.Reports{Status: &s}})
+	return Diagnose(Observations{Status: &s})
 }
 
 // Problems returns the findings that lower the health.

@@ -60,7 +60,7 @@ func resultOf(o control.Outcome) blame.Result {
 func (f fleet) probed(from, to *board) (all []link) {
 	p := from.path(to)
 	if p.Peer == control.NotProbed && to.Member != "" {
-		p.Peer = from.path(&board{Listed: control.Listed{Board: to.Member}}).Peer // of a board that it has never met
+		p.Peer = from.path(&board{Board: to.Member}).Peer // of a board that it has never met
 	}
 	add := func(kind blame.Traffic, port int, o control.Outcome) {
 		l := failing(from, to, kind, port)

@@ -64,10 +64,10 @@ func newLink(t *testing.T) *link {
 	t.Helper()
 	subnet := byte(subnets.Add(1))
 	local := &net.IPNet{IP: net.IPv4(10, 78, subnet, 1), Mask: net.CIDRMask(24, 32)}
-	tun := &netlink.Tuntap{LinkAttrs: netlink.LinkAttrs{Name: fmt.Sprint("tun", subnet)},
+	tun := &netlink.Tuntap{Name: fmt.Sprint("tun", subnet),
 		Mode: netlink.TUNTAP_MODE_TUN, Flags: netlink.TUNTAP_NO_PI, Queues: 1}
 	if err := errors.Join(netlink.LinkAdd(tun), netlink.AddrAdd(tun, &netlink.Addr{IPNet: local}),
-		netlink.LinkSetUp(tun), netlink.LinkSetUp(&netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: "lo"}}),
+		netlink.LinkSetUp(tun), netlink.LinkSetUp(&netlink.Device{Name: "lo"}),
 	); err != nil {
 		t.Fatal(err)
 	}

@@ -2,6 +2,7 @@ package hardware
 
 import (
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -43,9 +44,7 @@ func TestReadHardwareFromATree(t *testing.T) {
 	with := func(more map[string]string) map[string]string {
 		out := map[string]string{}
 		for _, m := range []map[string]string{eth0, more} {
-			for k, v := range m {
-				out[k] = v
-			}
+			maps.Copy(out, m)
 		}
 		return out
 	}
@@ -128,9 +127,9 @@ func TestReadHardwareInANamespace(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, link := range []netlink.Link{
-		&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "eth0", HardwareAddr: mac(t, "02:00:00:00:00:11")},
+		&netlink.Veth{Name: "eth0", HardwareAddr: mac(t, "02:00:00:00:00:11"),
 			PeerName: "other"},
-		&netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "br0", HardwareAddr: mac(t, "02:00:00:00:00:12")}},
+		&netlink.Bridge{Name: "br0", HardwareAddr: mac(t, "02:00:00:00:00:12")},
 	} {
 		if err := netlink.LinkAdd(link); err != nil {
 			t.Fatal(err)

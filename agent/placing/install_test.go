@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"muster/agent/statedir"
-	"muster/bootstrap"
 	"muster/profiles"
 )
 
@@ -38,7 +37,7 @@ func belongTo(t *testing.T, stateDir string, fleet profiles.Fleet) {
 	}
 	defer d.Close()
 	if err := d.Keep(&statedir.Record{}, statedir.Record{ID: "a", Fleet: &fleet,
-		Record: bootstrap.Record{Life: "a1"}}); err != nil {
+		Life: "a1"}); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -50,8 +50,7 @@ func ReadManifest(path string) (*Manifest, error) {
 	var m Manifest
 	if json.Unmarshal(text, &m) != nil {
 		// The file's checksum fits, so a newer version wrote this. Its keys can be restored all the same.
-		m = Manifest{}
-		m.Format = ManifestFormat + 1
+		m = Manifest{Format: ManifestFormat + 1}
 	}
 	return &m, nil
 }

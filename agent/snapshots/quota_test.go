@@ -31,7 +31,7 @@ func TestQuotaRefusal(t *testing.T) {
 }
 
 func smallVoters(mib int64) bootstrap.Capacity {
-	return bootstrap.Capacity{WeakestMember: bootstrap.WeakestMember{Memory: mib << 20}, Board: "pi"}
+	return bootstrap.Capacity{Memory: mib << 20, Board: "pi"}
 }
 
 func TestQuotaRefusal_SmallBoards(t *testing.T) {

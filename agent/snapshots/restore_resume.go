@@ -79,7 +79,7 @@ func (s *Store) Resume(ctx context.Context, to Source, rest Unfinished, check bo
 		return done, err
 	}
 	defer s.unlock()
-	x := &restorer{Restoring: Restoring{Unfinished: rest}, done: &done, note: &planNote{}, resumed: true}
+	x := &restorer{Unfinished: rest, done: &done, note: &planNote{}, resumed: true}
 	if err = wholefile.ReadSealed(rest.Note, x.note); err == nil {
 		x.plan, err = openPlan(rest.Plan, x.note.Writes, x.note.Sum)
 	}

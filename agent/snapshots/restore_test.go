@@ -21,7 +21,7 @@ import (
 // keys makes keys out of words like "a=1"; "!" is an error.
 func keys(text string) iter.Seq2[etcd.Key, error] {
 	return func(yield func(etcd.Key, error) bool) {
-		for _, word := range strings.Fields(text) {
+		for word := range strings.FieldsSeq(text) {
 			name, value, _ := strings.Cut(word, "=")
 			if word == "!" {
 				yield(etcd.Key{}, errors.New("broken"))

@@ -10,7 +10,7 @@ import (
 )
 
 func TestReceivedDataBecomesTheBoardsOwn(t *testing.T) {
-	b, d := Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}, newDir(t)
+	b, d := Record{ID: "a", Life: "a1"}, newDir(t)
 	h, g := d.Handover(), Given{Cluster: "c1", From: "/var/lib/etcd"}
 	if err := h.Receive(g, func(dir string) error {
 		put(t, filepath.Join(dir, "member", "wal", "0.wal"), "log")

@@ -21,7 +21,7 @@ func held() bootstrap.Holding {
 
 // removed is why data is in the archive that held has.
 func removed(cluster string) Reason {
-	return Reason{Row: "removed", Copy: bootstrap.Copy{Cluster: cluster, Log: bootstrap.LogPosition{Term: 2, Index: 80}}}
+	return Reason{Row: "removed", Cluster: cluster, Log: bootstrap.LogPosition{Term: 2, Index: 80}}
 }
 
 // entry makes one that takes some 100 kB.

@@ -71,7 +71,7 @@ func (d *Dir) Keep(b *Record, next Record) error {
 func (d *Dir) Board(hw hardware.Machine) (b Record, drawn bool, err error) {
 	b, err = d.Identity()
 	if errors.Is(err, fs.ErrNotExist) {
-		b = Record{ID: hw.BoardID(), Fingerprints: hw.Fingerprints, Record: bootstrap.Record{Life: NewLife()}}
+		b = Record{ID: hw.BoardID(), Fingerprints: hw.Fingerprints, Life: NewLife()}
 		return b, true, d.write(boardFile, b)
 	}
 	return b.On(hw), false, err

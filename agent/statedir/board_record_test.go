@@ -18,8 +18,8 @@ func TestIntentToArchiveOutlivesTheAgent(t *testing.T) {
 		Fingerprints: hardware.Labelled("x").Fingerprints,
 		Plan: &founding.Plan{Cluster: "lab", Generation: 1, Token: "other", Founders: []founding.Founder{
 			{Board: "b", Life: "b1", Name: "b", PeerURL: "https://10.0.0.2:2380"}}}, Gone: "c1", Left: true}
-	if err := s.write("board.json", Record{ID: "a", Archiving: &in, Record: bootstrap.Record{Life: "a1",
-		Past: bootstrap.Past{Intent: bootstrap.Intent{Do: bootstrap.IntentArchive}}}}); err != nil {
+	if err := s.write("board.json", Record{ID: "a", Archiving: &in, Life: "a1",
+		Intent: bootstrap.Intent{Do: bootstrap.IntentArchive}}); err != nil {
 		t.Fatal(err)
 	}
 	b, err := s.Identity()

@@ -69,7 +69,7 @@ func TestDamagedBoardIsAnError(t *testing.T) {
 
 func TestOwnerOfTheData(t *testing.T) {
 	s := newDir(t)
-	b := Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}
+	b := Record{ID: "a", Life: "a1"}
 	if got := s.SignatureMatch(b); got != bootstrap.MatchUnknown {
 		t.Errorf("without a data directory: %v", got)
 	}
@@ -79,8 +79,8 @@ func TestOwnerOfTheData(t *testing.T) {
 	for _, tt := range []struct {
 		board Record
 		want  bootstrap.Match
-	}{{b, bootstrap.MatchSame}, {Record{ID: "a", Record: bootstrap.Record{Life: "a2"}}, bootstrap.MatchOther},
-		{Record{ID: "b", Record: bootstrap.Record{Life: "a1"}}, bootstrap.MatchOther}} {
+	}{{b, bootstrap.MatchSame}, {Record{ID: "a", Life: "a2"}, bootstrap.MatchOther},
+		{Record{ID: "b", Life: "a1"}, bootstrap.MatchOther}} {
 		if got := s.SignatureMatch(tt.board); got != tt.want {
 			t.Errorf("%+v: got %v, want %v", tt.board, got, tt.want)
 		}
@@ -90,7 +90,7 @@ func TestOwnerOfTheData(t *testing.T) {
 // unborn makes what is left of a first start that was cut off.
 func unborn(t *testing.T, s *Dir) {
 	t.Helper()
-	if err := s.SignData(Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}); err != nil {
+	if err := s.SignData(Record{ID: "a", Life: "a1"}); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.MkdirAll(s.Path("etcd", "member", "snap"), 0o700); err != nil {
@@ -104,7 +104,7 @@ func unborn(t *testing.T, s *Dir) {
 func TestClearUnfinishedKeepsEverything(t *testing.T) {
 	s := newDir(t)
 	unborn(t, s)
-	name, err := s.ClearUnfinished(Record{ID: "a", Record: bootstrap.Record{Life: "a1"}})
+	name, err := s.ClearUnfinished(Record{ID: "a", Life: "a1"})
 	if err != nil || name != "0001-unborn-a1" {
 		t.Fatal(name, err)
 	}
@@ -117,7 +117,7 @@ func TestClearUnfinishedKeepsEverything(t *testing.T) {
 }
 
 func TestClearUnfinishedIsBounded(t *testing.T) {
-	s, b := newDir(t), Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}
+	s, b := newDir(t), Record{ID: "a", Life: "a1"}
 	for range maxUnfinished {
 		unborn(t, s)
 		if _, err := s.ClearUnfinished(b); err != nil {
@@ -135,7 +135,7 @@ func TestClearUnfinishedIsBounded(t *testing.T) {
 
 // A few interrupted starts in each year of a board's life must not add up.
 func TestASuccessfulStartResetsTheUnfinishedOnes(t *testing.T) {
-	s, b := newDir(t), Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}
+	s, b := newDir(t), Record{ID: "a", Life: "a1"}
 	for range 10 {
 		for range maxUnfinished {
 			unborn(t, s)
@@ -177,7 +177,7 @@ func TestBoardTakesTheIDOfALateNetworkInterface(t *testing.T) {
 			b.Fingerprints = []hardware.Fingerprint{{Kind: hardware.KindMAC, Value: "4"}, id}
 		}, with, without.BoardID()},
 	} {
-		b := Record{ID: without.BoardID(), Fingerprints: without.Fingerprints, Record: bootstrap.Record{Life: "a1"}}
+		b := Record{ID: without.BoardID(), Fingerprints: without.Fingerprints, Life: "a1"}
 		c.edit(&b)
 		if got := b.On(c.now); got.ID != c.want || got.Life != "a1" {
 			t.Errorf("%s: %+v, want ID %s", name, got, c.want)

@@ -37,7 +37,7 @@ func mustBeEjected(t *testing.T, d *Dir, b Record, out, keys string) {
 func TestEjectToAnotherDiskTwice(t *testing.T) {
 	d := newDir(t)
 	for _, life := range []string{"a1", "a2"} {
-		b, out := Record{ID: "a", Record: bootstrap.Record{Life: life}}, otherDisk(t)
+		b, out := Record{ID: "a", Life: life}, otherDisk(t)
 		put(t, d.Path("etcd", "db"), life)
 		if err := d.Eject(&b, out, "data", nil); err != nil {
 			t.Error(err)
@@ -50,7 +50,7 @@ func TestEjectToAnotherDiskTwice(t *testing.T) {
 func TestEjectToAnotherDiskIsCutOff(t *testing.T) {
 	for _, step := range []string{"the original", "the copy"} {
 		t.Run(step, func(t *testing.T) {
-			d, b, out := newDir(t), Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}, otherDisk(t)
+			d, b, out := newDir(t), Record{ID: "a", Life: "a1"}, otherDisk(t)
 			put(t, d.Path("etcd", "db"), "keys")
 			obstacle := map[string]string{"the original": d.ejected(b), "the copy": filepath.Join(out, "data")}[step]
 			put(t, obstacle, "")

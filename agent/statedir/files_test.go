@@ -23,9 +23,9 @@ func stateFiles() map[string]struct{ holds, into any } {
 	return map[string]struct{ holds, into any }{
 		"board.json": {Record{ID: "aaaaaaaaaaaaaaaa",
 			Fingerprints: hardware.Labelled("one").Fingerprints, Fleet: &profiles.Fleet{Cluster: "lab"},
-			Record: bootstrap.Record{Life: "a1", Seq: 7,
-				Past: bootstrap.Past{Born: true, Intent: bootstrap.Intent{Do: bootstrap.IntentFound,
-					Plan: "77"}}, Yielded: []string{"feed"}}}, &Record{}},
+			Life: "a1", Seq: 7,
+			Born: true, Intent: bootstrap.Intent{Do: bootstrap.IntentFound,
+				Plan: "77"}, Yielded: []string{"feed"}}, &Record{}},
 		"founding.json": {Founding{1, founding.Record{Promised: founding.Ballot{Counter: 5, Board: "b",
 			Life: "b1"},
 			Accepted: &founding.Accepted{Ballot: founding.Ballot{Counter: 4, Board: "c", Life: "c1"}, Plan: plan},

@@ -11,7 +11,7 @@ import (
 
 // TestExchangeFinishesWhatWasCutOff leaves the directory as a power cut can leave it after each step, and calls again.
 func TestExchangeFinishesWhatWasCutOff(t *testing.T) {
-	next := Record{ID: "a", Record: bootstrap.Record{Life: "a2"}}
+	next := Record{ID: "a", Life: "a2"}
 	archived := removedEntry()
 	for name, cutOff := range map[string]func(d *Dir) error{
 		"before anything":  func(*Dir) error { return nil },
@@ -45,8 +45,8 @@ func TestExchangeFinishesWhatWasCutOff(t *testing.T) {
 
 // TestExchangeTakesOnlyItsOwn: what was built for another life, or is gone, takes nobody's place.
 func TestExchangeTakesOnlyItsOwn(t *testing.T) {
-	other := Record{ID: "a", Record: bootstrap.Record{Life: "a1b"}}
-	next := Record{ID: "a", Record: bootstrap.Record{Life: "a2"}}
+	other := Record{ID: "a", Life: "a1b"}
+	next := Record{ID: "a", Life: "a2"}
 	d := filled(t, "old")
 	if err := d.Build(other, member("of before")); err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func filled(t *testing.T, text string) *Dir {
 	t.Helper()
 	d := &Dir{path: t.TempDir()}
 	if err := errors.Join(member(text)(d.Path("etcd")), d.SignData(Record{ID: "a",
-		Record: bootstrap.Record{Life: "a1"}})); err != nil {
+		Life: "a1"})); err != nil {
 		t.Fatal(err)
 	}
 	return d

@@ -327,16 +327,17 @@ func (c *Child) Kill() {
 // (net.ListenConfig), whose sockets do not take the limit on silence.
 func childEnv(parent []string) []string {
 	var env []string
-	debug := "GODEBUG=multipathtcp=0"
+	var debug strings.Builder
+	debug.WriteString("GODEBUG=multipathtcp=0")
 	parent, _ = environ.Clean(parent)
 	for _, v := range parent {
 		switch name, value, _ := strings.Cut(v, "="); {
 		case name == "NOTIFY_SOCKET", strings.HasPrefix(name, "WATCHDOG_"), strings.HasPrefix(name, "LISTEN_"):
 		case name == "GODEBUG" && value != "":
-			debug += "," + value
+			debug.WriteString("," + value)
 		default:
 			env = append(env, v)
 		}
 	}
-	return append(env, debug)
+	return append(env, debug.String())
 }

@@ -77,7 +77,7 @@ func listed(t *testing.T, cs []Config) {
 		t.Errorf("the list is of cluster %s, want %s", list.ClusterID, cs[0].WantCluster)
 	}
 	for _, c := range cs {
-		want := Member{Member: bootstrap.Member{ID: c.WantMember, Name: c.Name, PeerURL: c.PeerURL, Started: true},
+		want := Member{ID: c.WantMember, Name: c.Name, PeerURL: c.PeerURL, Started: true,
 			PeerURLs: []string{c.PeerURL}, ClientURLs: []string{c.ClientURL}}
 		if !slices.ContainsFunc(list.Members, func(m Member) bool { return fmt.Sprint(m) == fmt.Sprint(want) }) {
 			t.Errorf("member list %+v lacks %+v", list, want)

@@ -69,7 +69,7 @@ type Member struct {
 }
 
 func member(id uint64, name string, peerURLs, clientURLs []string, learner bool) Member {
-	m := Member{Member: bootstrap.Member{ID: bootstrap.FormatID(id), Name: name, Learner: learner},
+	m := Member{ID: bootstrap.FormatID(id), Name: name, Learner: learner,
 		PeerURLs: peerURLs, ClientURLs: clientURLs}
 	if len(peerURLs) > 0 {
 		m.PeerURL = peerURLs[0]

@@ -45,7 +45,7 @@ func alarmsIn(complaints []string) (alarms bootstrap.Alarms, of string) {
 
 // parseAlarm returns the decimal member ID and the kind of an alarm in a member's status; "" for what is missing.
 func parseAlarm(complaint string) (member, kind string) {
-	for _, field := range strings.Fields(complaint) {
+	for field := range strings.FieldsSeq(complaint) {
 		switch name, value, _ := strings.Cut(field, ":"); name {
 		case "memberID":
 			member = value

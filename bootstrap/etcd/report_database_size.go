@@ -64,8 +64,8 @@ func (w *spaceWatch) poll(s *etcdserver.EtcdServer, r *reporter, counted bool) {
 
 func (w *spaceWatch) measure(s *etcdserver.EtcdServer, r *reporter, counted bool) {
 	file, alarms := s.Backend(), len(s.Alarms())
-	now := bootstrap.LocalSpace{Database: bootstrap.Database{Member: s.MemberID().String(), Size: file.Size(),
-		InUse: file.SizeInUse(), Quota: w.quota}, Headroom: s.Cfg.QuotaBackendBytes - w.quota,
+	now := bootstrap.LocalSpace{Member: s.MemberID().String(), Size: file.Size(),
+		InUse: file.SizeInUse(), Quota: w.quota, Headroom: s.Cfg.QuotaBackendBytes - w.quota,
 		DefragmentAtStart: w.pages.refused.Load()}
 	step := max(now.Quota/spaceSteps, 1)
 	news := w.busy.Swap(false) || counted || w.at.IsZero() || alarms != w.alarms ||

@@ -17,8 +17,8 @@ func TestHearsSpareVoter(t *testing.T) {
 		"hhhs": true, "hhss": false,
 		"hhhhs": true, "hhhss": false,
 	} {
-		status := raft.Status{Progress: map[uint64]tracker.Progress{}}
-		status.ID = 1
+		status := raft.Status{Progress: map[uint64]tracker.Progress{},
+			ID: 1}
 		for i, kind := range peers {
 			status.Progress[uint64(i+1)] = tracker.Progress{RecentActive: kind != 's', IsLearner: kind == 'l'}
 		}

@@ -52,7 +52,7 @@ func TestSpareFollowers(t *testing.T) {
 }
 
 func TestSuccessor(t *testing.T) {
-	status := raft.Status{BasicStatus: raft.BasicStatus{ID: 1}}
+	status := raft.Status{ID: 1}
 	if got := successor(status); got != 0 {
 		t.Errorf("a follower names %d", got)
 	}

@@ -101,8 +101,8 @@ func TestFingerprintIsComplete(t *testing.T) {
 		want string
 	}{{reflect.TypeFor[Machine](), machineFields}, {reflect.TypeFor[proposal](), proposalFields}} {
 		var names []string
-		for i := range c.typ.NumField() {
-			names = append(names, c.typ.Field(i).Name)
+		for field := range c.typ.Fields() {
+			names = append(names, field.Name)
 		}
 		if got := strings.Join(names, " "); got != c.want {
 			t.Errorf("%s has fields %q, the explorer knows %q", c.typ.Name(), got, c.want)

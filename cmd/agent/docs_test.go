@@ -134,9 +134,9 @@ func keysOf(t reflect.Type) (keys []string) {
 	case reflect.Pointer, reflect.Slice:
 		return keysOf(t.Elem())
 	case reflect.Struct:
-		for i := range t.NumField() {
-			if key, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ","); key != "" {
-				keys = append(append(keys, key), keysOf(t.Field(i).Type)...)
+		for field := range t.Fields() {
+			if key, _, _ := strings.Cut(field.Tag.Get("json"), ","); key != "" {
+				keys = append(append(keys, key), keysOf(field.Type)...)
 			}
 		}
 	}
@@ -181,7 +181,7 @@ func TestWhatEtcdLogsIsQuotedRightly(t *testing.T) {
 		t.Fatalf("Muster's own message %q counts as etcd's", own)
 	}
 	n := 0
-	for _, row := range strings.Split(table, "\n") {
+	for row := range strings.SplitSeq(table, "\n") {
 		cell, _, _ := strings.Cut(strings.TrimPrefix(row, "| "), " |")
 		for _, quoted := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(cell, -1) {
 			if n++; !strings.Contains(said, quoted[1]) {

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -187,8 +188,8 @@ func removeCgroups(lab string) error {
 			}
 			return nil
 		})
-		for i := len(below) - 1; i >= 0; i-- {
-			if err := os.Remove(below[i]); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		for _, b := range slices.Backward(below) {
+			if err := os.Remove(b); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				errs = append(errs, err)
 			}
 		}

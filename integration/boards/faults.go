@@ -2,6 +2,7 @@ package boards
 
 import (
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -76,11 +77,12 @@ func (l *Lab) DropLarge(one, other, size int) {
 // blocked.
 func (b *Board) BlockPorts(network string, ports ...int) {
 	b.lab.t.Helper()
-	rules := "table inet firewall {\nchain input {\ntype filter hook input priority 0; policy accept;\n"
+	var rules strings.Builder
+	rules.WriteString("table inet firewall {\nchain input {\ntype filter hook input priority 0; policy accept;\n")
 	for _, port := range ports {
-		rules += fmt.Sprintf("iifname eth0 %s dport %d drop\n", network, port)
+		rules.WriteString(fmt.Sprintf("iifname eth0 %s dport %d drop\n", network, port))
 	}
-	if _, err := command(rules+"}\n}\n", "ip", "netns", "exec", b.lab.namespace(b.Index), "nft", "-f",
+	if _, err := command(rules.String()+"}\n}\n", "ip", "netns", "exec", b.lab.namespace(b.Index), "nft", "-f",
 		"-"); err != nil {
 		b.lab.t.Fatal(err)
 	}

@@ -77,8 +77,8 @@ func TestUnitsStartOnABadCard(t *testing.T) {
 				} else {
 					awaitShell(t, b, "agent status -o json | grep '\""+fault.problem+"\"'")
 				}
-				units := strings.Fields(must(t, b, "sh", "-c", "cd /usr/lib/systemd/system && ls muster*.service"))
-				for _, unit := range units {
+				units := strings.FieldsSeq(must(t, b, "sh", "-c", "cd /usr/lib/systemd/system && ls muster*.service"))
+				for unit := range units {
 					mustReachItsProgram(t, b, unit)
 				}
 				if t.Failed() {

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"muster/integration/boards"
 )
@@ -37,14 +38,14 @@ func walRecords(data []byte) []Record {
 func (f *Fleet) EditLog(b *boards.Board, change func(data []byte, records []Record) []byte) {
 	f.T.Helper()
 	names := b.List(StateDir + WAL)
-	for i := len(names) - 1; i >= 0; i-- {
-		data, err := b.ReadFile(StateDir + WAL + "/" + names[i])
+	for _, name := range slices.Backward(names) {
+		data, err := b.ReadFile(StateDir + WAL + "/" + name)
 		if err != nil {
 			f.T.Fatal(err)
 		}
 		// The newest file begins with its metadata and may hold nothing else yet; one for later holds nothing.
 		if records := walRecords(data); len(records) > 4 {
-			b.Edit(StateDir+WAL+"/"+names[i], func(data []byte) []byte { return change(data, records) })
+			b.Edit(StateDir+WAL+"/"+name, func(data []byte) []byte { return change(data, records) })
 			return
 		}
 	}

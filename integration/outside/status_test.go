@@ -21,8 +21,8 @@ func TestStatusIsTheDocumentedOne(t *testing.T) {
 		if keys.Kind() == reflect.Pointer {
 			keys = keys.Elem()
 		}
-		for n := range keys.NumField() {
-			if key := keys.Field(n).Tag.Get("json"); !strings.Contains(row, "`"+key+"`") {
+		for field := range keys.Fields() {
+			if key := field.Tag.Get("json"); !strings.Contains(row, "`"+key+"`") {
 				t.Errorf("%s has no key %q in docs/reference/status.md", part, key)
 			}
 		}

@@ -305,7 +305,7 @@ func (j Journal) WithVerdict(v Verdict) Journal {
 func (j Journal) Resumed() Journal {
 	j = j.nextRound(j.stopsSignedRequest)
 	for i, f := range j.Failures {
-		j.Failures[i] = Failure{Change: Change{ID: f.ID, Kind: f.Kind}}
+		j.Failures[i] = Failure{ID: f.ID, Kind: f.Kind}
 	}
 	return j
 }
@@ -368,14 +368,15 @@ func (j Journal) Tag() string {
 	if len(j.Editions) == 0 && len(j.Failures) == 0 && j.Round == 0 && j.Confirmed == (Confirmation{}) {
 		return ""
 	}
-	text := fmt.Sprint(j.Round, j.Confirmed)
+	var text strings.Builder
+	text.WriteString(fmt.Sprint(j.Round, j.Confirmed))
 	for _, e := range j.Editions {
-		text += fmt.Sprint(" ", e.ID, " ", e.State)
+		text.WriteString(fmt.Sprint(" ", e.ID, " ", e.State))
 	}
 	for _, f := range j.Failures {
-		text += " " + f.ID + " " + f.Board
+		text.WriteString(" " + f.ID + " " + f.Board)
 	}
-	return Tag(text)
+	return Tag(text.String())
 }
 
 // SignedTag returns a short digest of the signed upgrades and reboots, or "" if there are none.
@@ -383,9 +384,9 @@ func (j Journal) SignedTag() string {
 	if len(j.SignedRequests) == 0 {
 		return ""
 	}
-	text := ""
+	var text strings.Builder
 	for _, o := range j.SignedRequests {
-		text += o.ID + " "
+		text.WriteString(o.ID + " ")
 	}
-	return Tag(text)
+	return Tag(text.String())
 }

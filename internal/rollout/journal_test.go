@@ -30,7 +30,7 @@ func drift(r *rand.Rand) []Journal {
 		case 2:
 			*j = j.WithFailure(Failure{Change: j.Newest().Change(), Board: few()})
 		case 3:
-			*j = j.WithFailure(Failure{Change: Change{ID: few(), Kind: Package, From: few(), To: "2"}, Board: few()})
+			*j = j.WithFailure(Failure{ID: few(), Kind: Package, From: few(), To: "2", Board: few()})
 		case 4:
 			*j = j.Resumed()
 		case 5:

@@ -61,7 +61,7 @@ func TestWatch(t *testing.T) {
 		"recalled after the probation": {[]span{{1000, well}, {9, locked}}, ""},
 		"converted data":               {[]span{{1, answer("a", 0, Vitals{Converted: true})}, {500, dead}}, ""},
 	} {
-		w, now, why := Watch{Probation: Probation{Change: upgrade, Left: 1000 * time.Second}}, t0, Reason{}
+		w, now, why := Watch{Change: upgrade, Left: 1000 * time.Second}, t0, Reason{}
 		for _, s := range c.spans {
 			for i := 0; i < s.seconds && why == (Reason{}); i++ {
 				now = now.Add(time.Second)
@@ -91,7 +91,7 @@ func TestCrashesBeforeTheFirstAnswer(t *testing.T) {
 		"with new settings":              {[]Sight{well, answer("b", 0, Vitals{Crashes: 1, Excused: true}), next}, 0},
 		"perhaps counted before":         {[]Sight{next}, 0},
 	} {
-		w := Watch{Probation: Probation{Change: upgrade, Left: time.Hour}}
+		w := Watch{Change: upgrade, Left: time.Hour}
 		for _, s := range c.sights {
 			w, _ = w.See(t0, s)
 		}
@@ -102,7 +102,7 @@ func TestCrashesBeforeTheFirstAnswer(t *testing.T) {
 }
 
 func TestAStallOfRootIsNoSilence(t *testing.T) {
-	w, _ := Watch{Probation: Probation{Change: upgrade, Left: time.Hour}}.See(t0, Sight{})
+	w, _ := Watch{Change: upgrade, Left: time.Hour}.See(t0, Sight{})
 	if _, why := w.See(t0.Add(10*time.Minute), Sight{}); why != (Reason{}) {
 		t.Error(why)
 	}

@@ -101,14 +101,14 @@ func runOne(s scenario) outcome {
 	}
 	// Several stages run a scenario with different settings. Go finds only the latest result for the same arguments, so
 	// the settings become an argument: a pattern that matches no test.
-	settings := ""
+	var settings strings.Builder
 	for _, name := range []string{testtier.SpeedEnv, testbuild.BeforeEnv, "MUSTER_SUITE"} {
 		if value := os.Getenv(name); value != "" {
-			settings += regexp.QuoteMeta(name + "=" + value + ";")
+			settings.WriteString(regexp.QuoteMeta(name + "=" + value + ";"))
 		}
 	}
-	if settings != "" {
-		command = append(command, "-skip="+settings)
+	if settings.String() != "" {
+		command = append(command, "-skip="+settings.String())
 	}
 	var output strings.Builder
 	began := time.Now()

@@ -10,13 +10,13 @@ import (
 
 // The explanation gives the local log position and, while they matter, the positions that other boards remember.
 func TestLogIsExplained(t *testing.T) {
-	s := bootstrap.State{}
-	s.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Member: "m1", Cluster: "c",
-		Log: bootstrap.LogPosition{Term: 5, Index: 200}}
-	s.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-02"}}
-	s.WitnessAnswers = []bootstrap.WitnessAnswer{{Board: "b", MemberHosts: []bootstrap.MemberHost{
-		{Member: "m1", Log: bootstrap.LogPosition{Term: 5, Index: 500}}, {Member: "m0",
-			Log: bootstrap.LogPosition{Term: 1, Index: 9}}}}}
+	s := bootstrap.State{
+		Disk: bootstrap.Disk{State: bootstrap.DiskMember, Member: "m1", Cluster: "c",
+			Log: bootstrap.LogPosition{Term: 5, Index: 200}},
+		Peers: []bootstrap.Peer{{ID: "b", Name: "pi-02"}},
+		WitnessAnswers: []bootstrap.WitnessAnswer{{Board: "b", MemberHosts: []bootstrap.MemberHost{
+			{Member: "m1", Log: bootstrap.LogPosition{Term: 5, Index: 500}}, {Member: "m0",
+				Log: bootstrap.LogPosition{Term: 1, Index: 9}}}}}}
 	want := " Its raft log is at entry 200 of term 5. pi-02 last saw this member at entry 500 of term 5."
 	if got := describeDisk(s); !strings.HasSuffix(got, want) || strings.Contains(got, "entry 9") {
 		t.Errorf("says %q, want …%q", got, want)

@@ -29,7 +29,7 @@ func TestABoardSeesItsFleet(t *testing.T) {
 		t.Errorf("without a cluster: %s", got)
 	}
 	v.State.Disk = bootstrap.Disk{Cluster: "c1", Member: "m1"}
-	v.Reading.Members = []etcd.Member{{Member: bootstrap.Member{ID: "m1"}}, {Member: bootstrap.Member{ID: "m2"}}}
+	v.Reading.Members = []etcd.Member{{ID: "m1"}, {ID: "m2"}}
 	if got := events(); got != "writes unknown, "+boards {
 		t.Errorf("nobody has answered: %s", got)
 	}

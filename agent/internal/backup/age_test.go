@@ -171,8 +171,8 @@ func TestCopiesAreOverdue(t *testing.T) {
 }
 
 func TestMediumWarning(t *testing.T) {
-	absent := visit{Delivery: snapshots.Delivery{Absent: true}, err: snapshots.ErrNoMedium}
-	denied := visit{Delivery: snapshots.Delivery{Denied: true}, err: errors.New("/mnt: permission denied")}
+	absent := visit{Absent: true, err: snapshots.ErrNoMedium}
+	denied := visit{Denied: true, err: errors.New("/mnt: permission denied")}
 	other := Point{Board: "b"}
 	for name, c := range map[string]struct {
 		v                visit

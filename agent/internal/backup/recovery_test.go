@@ -25,7 +25,7 @@ func TestRestoredHistory(t *testing.T) {
 		"from before a rotation": {fleet: "lab", secret: "old", access: off, certificates: 1,
 			laptop: snapshots.History{Origin: control.Origin{Replaced: []string{"old"}}}},
 	} {
-		saved := snapshots.History{Origin: control.Origin{Fleet: c.fleet, Secrets: []string{c.secret}}, Access: off,
+		saved := snapshots.History{Fleet: c.fleet, Secrets: []string{c.secret}, Access: off,
 			Certificates: applications.Register{{Name: "web", Serial: "4" + strings.Repeat("1", 35)}}}
 		got := now.restoredHistory(c.laptop, saved)
 		if got.Access != c.access || len(got.Certificates) != c.certificates {

@@ -34,7 +34,7 @@ func TestOneFailedComparisonIsNoLoss(t *testing.T) {
 	l, dir := openLedger(t)
 	auditor, cluster := NewAuditor(nil, l, dir, zerolog.Nop()), &unreachable{times: 3}
 	auditor.backups = cluster
-	entry := bootstrap.LostWrites{Board: "a", Archive: "0001-recover", Suspicion: bootstrap.Suspicion{Since: 902}}
+	entry := bootstrap.LostWrites{Board: "a", Archive: "0001-recover", Since: 902}
 	for i, want := range []int{0, 0, 1, 0} {
 		auditor.retries.Store(false)
 		err := auditor.examine(t.Context(), entry)
@@ -88,7 +88,7 @@ func TestARecoveryLeavesTheReportOfAFork(t *testing.T) {
 }
 
 func TestAnUpgradedBoardCountsAgain(t *testing.T) {
-	old := bootstrap.LostWrites{Suspicion: bootstrap.Suspicion{Since: 100}, Keys: 2, Counted: true, Present: true, Seq: 1}
+	old := bootstrap.LostWrites{Since: 100, Keys: 2, Counted: true, Present: true, Seq: 1}
 	if w := auditAfterRecovery(t, old); !w.Settled {
 		t.Errorf("a doubtful count from the stored ledger stands: %+v", w)
 	}
@@ -145,7 +145,7 @@ func TestBookkeepingIsNoLostWrite(t *testing.T) {
 		l, dir := openLedger(t)
 		auditor := NewAuditor(nil, l, dir, zerolog.Nop())
 		auditor.backups = differing{Key: []byte(c.key), Old: []byte(settings), OldRevision: 9, Now: c.now}
-		entry := bootstrap.LostWrites{Board: "a", Archive: "0001-recover", Suspicion: bootstrap.Suspicion{Since: 5}}
+		entry := bootstrap.LostWrites{Board: "a", Archive: "0001-recover", Since: 5}
 		if err := auditor.compare(t.Context(), entry); err != nil || (len(l.Read().Open()) > 0) != c.lost {
 			t.Errorf("%s with %q: the open reports are %+v: %v", c.key, c.now, l.Read().Open(), err)
 		}

@@ -102,7 +102,7 @@ func TestAlarmsWakeTheLoop(t *testing.T) {
 }
 
 func TestSameMembers(t *testing.T) {
-	list := []etcd.Member{{Member: bootstrap.Member{ID: "1", Name: "a", Started: true},
+	list := []etcd.Member{{ID: "1", Name: "a", Started: true,
 		PeerURLs: []string{"u1"}, ClientURLs: []string{"c1"}}}
 	for name, c := range map[string]struct {
 		edit func(*etcd.Member)

@@ -78,8 +78,8 @@ func TestCancellationThatComesTooLate(t *testing.T) {
 		dir, _ := trying(t)
 		s := start(dir)
 		open, now := s.facts.Record.Journal, time.Now()
-		s.facts.State = &bootstrap.State{Observation: bootstrap.Observation{Now: now,
-			Cluster: bootstrap.Cluster{ID: "c", AsOf: now, Members: []bootstrap.Member{{}}}}}
+		s.facts.State = &bootstrap.State{Now: now,
+			Cluster: bootstrap.Cluster{ID: "c", AsOf: now, Members: []bootstrap.Member{{}}}}
 		s.keepJournal(open.WithFailure(rollout.Failure{Change: open.Newest().Change()}).Merge(open.WithVerdict(verdict)))
 		if err := s.confirmCancellation(t.Context(), open.Newest()); errors.Is(err, control.ErrRefused) != refused {
 			t.Errorf("with the leader's verdict %d: %v", verdict, err)

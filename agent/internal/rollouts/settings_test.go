@@ -60,8 +60,8 @@ func TestAgentRefusesWhatCannotWork(t *testing.T) {
 		j := s.facts.Record.Journal
 		j.Editions[0].State = rollout.Done
 		s.facts.Record = rollout.Record{Journal: j, Applied: rollout.Overlay{Edition: j.Desired()}}
-		s.facts.State = &bootstrap.State{Observation: bootstrap.Observation{Now: time.Now(),
-			Cluster: bootstrap.Cluster{ID: "c", AsOf: time.Now().Add(-time.Millisecond), Members: []bootstrap.Member{{}}}}}
+		s.facts.State = &bootstrap.State{Now: time.Now(),
+			Cluster: bootstrap.Cluster{ID: "c", AsOf: time.Now().Add(-time.Millisecond), Members: []bootstrap.Member{{}}}}
 		b := settings.Board{Host: "a", Values: s.fleet.Profile.Settings()}
 		request := control.EditionRequest{Values: settings.Parse(text), After: j.Newest().ID, Back: text == "back"}
 		_, err := s.Apply(request, []settings.Board{b, b, b}, 3<<30)

@@ -122,7 +122,7 @@ func TestRequestsToRoot(t *testing.T) {
 	b.facts.Record.Journal = b.facts.Record.Journal.Resumed()
 	expect("resumed", 0, true, "preparing")
 	resumed := b.facts.Record.Journal
-	b.facts.Record.Journal = resumed.WithFailure(rollout.Failure{Change: rollout.Change{ID: e.ID()}}).Resumed()
+	b.facts.Record.Journal = resumed.WithFailure(rollout.Failure{ID: e.ID()}).Resumed()
 	expect("cancelled, and resumed", time.Hour, false, "none")
 	b.facts.Record.Journal = resumed
 	b.rootRecords(signed.Record{Package: 5})
@@ -133,7 +133,7 @@ func TestStartIsRefused(t *testing.T) {
 	b := newTrusting(t)
 	b.hear(b.owner.Sign(signedtest.Reboot(5)))
 	b.facts.Record.Journal = b.facts.Record.Journal.WithFailure(rollout.Failure{Board: "b1", Why: "it crashed",
-		Change: rollout.Change{ID: "package-1.1", Kind: rollout.Package, To: "1.1"}})
+		ID: "package-1.1", Kind: rollout.Package, To: "1.1"})
 	for want, file := range map[string][]byte{
 		"not in this board's":                   signedtest.NewOwner(t).Bundle(signedtest.Reboot(6)),
 		"has already been used":                 b.owner.Bundle(signedtest.Reboot(5)),

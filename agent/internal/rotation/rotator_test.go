@@ -29,7 +29,7 @@ func justAdvanced(t *testing.T) (*Rotator, Board) {
 	if err := r.enter(r.Epoch().WithNext(p.With(next).SecretName()), next, nil); err != nil {
 		t.Fatal(err)
 	}
-	b := Board{ID: "a", State: &bootstrap.State{Observation: bootstrap.Observation{Now: time.Now(), Secret: r.Facts(nil)}}}
+	b := Board{ID: "a", State: &bootstrap.State{Now: time.Now(), Secret: r.Facts(nil)}}
 	if err := r.Advance(); err != nil {
 		t.Fatal(err)
 	}

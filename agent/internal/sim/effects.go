@@ -159,7 +159,7 @@ func (a *agent) archiveData(act bootstrap.Action) {
 		if d.Intent.Do == bootstrap.IntentArchive {
 			return
 		}
-		next := archiving{Outcome: bootstrap.Outcome{Life: a.w.newLife(), Leaves: act.Leaves}, id: d.id,
+		next := archiving{Life: a.w.newLife(), Leaves: act.Leaves, id: d.id,
 			hardware: d.hardware, reason: reason, plan: act.Plan}
 		if act.Copied {
 			next.id, next.hardware = a.b.hardware, a.b.hardware

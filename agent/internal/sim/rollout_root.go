@@ -57,7 +57,7 @@ func (w *World) root(b *board) {
 	w.watchProbation(b)
 	if d.job == nil && d.changedIn == 0 {
 		w.seq++
-		d.job = &job{Request: rollout.Request{Change: w.rolling.change, Attempt: itoa(w.seq), Stage: rollout.StageWait},
+		d.job = &job{Change: w.rolling.change, Attempt: itoa(w.seq), Stage: rollout.StageWait,
 			boot: b.boots}
 	}
 	j := d.job

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"muster/internal/plain"
@@ -273,17 +274,18 @@ func (j *judgement) noPrimary() problem.Problem {
 	offline := j.where(func(b Board) bool { return !b.Online })
 	silent := j.where(func(b Board) bool { return b.Online && !b.current().Empty && b.current().Position == Position{} })
 	unheard := j.where(func(b Board) bool { return b.Online && b.Report == nil && j.runsIt(b) })
-	fault := problem.NoPrimary.Brief
+	var fault strings.Builder
+	fault.WriteString(problem.NoPrimary.Brief)
 	var remedy problem.Remedy
 	if !j.keys.Sealed() && len(holders) > 0 {
 		cause := "etcd's data was restored or recovered"
 		if j.keys.Value(SealKey) == supersededSeal {
 			cause = "a former primary has returned and taken Patroni's lock"
 		}
-		fault += " until all boards have compared their data, because " + cause
+		fault.WriteString(" until all boards have compared their data, because " + cause)
 	}
 	if len(offline) > 0 {
-		fault += ". Offline: " + plain.List(namesOf(offline), named)
+		fault.WriteString(". Offline: " + plain.List(namesOf(offline), named))
 		remedy = problem.SwitchOnDatabase.Remedy()
 		if !j.keys.Sealed() {
 			remedy = problem.CompareOfflineDatabase.Remedy()
@@ -291,7 +293,7 @@ func (j *judgement) noPrimary() problem.Problem {
 	}
 	stopped := j.where(func(b Board) bool { return b.current().Needs == NeedsPatroni || b.current().State == Silent })
 	for _, b := range stopped {
-		fault += ". It is not running on " + b.Name
+		fault.WriteString(". It is not running on " + b.Name)
 		remedy = remedy.Then(problem.StartPatroni.Remedy().At(b.ID))
 	}
 	if leader, _ := j.boardOf(j.keys.Leader()); j.keys.Leader() != "" && leader.Online {
@@ -299,7 +301,7 @@ func (j *judgement) noPrimary() problem.Problem {
 		holders = nil
 	}
 	if len(silent) > 0 && len(holders) == 0 && silent[0].current().Trouble != "" {
-		fault += ". On " + silent[0].Name + ": " + silent[0].current().Trouble
+		fault.WriteString(". On " + silent[0].Name + ": " + silent[0].current().Trouble)
 	}
 	switch {
 	case len(stopped) > 0: // starting it may bring the primary back without any loss
@@ -310,13 +312,13 @@ func (j *judgement) noPrimary() problem.Problem {
 		remedy = remedy.Or(problem.ChoosePrimary.Remedy(quote.Shell(best.Name)))
 	case slices.ContainsFunc(silent, func(b Board) bool { return b.Report != nil }): // its database may still start
 	case len(unheard) > 0: // it may run an older version, or have a new card without PostgreSQL
-		fault += ". No report from " + plain.List(namesOf(unheard), named) + ", which may have the database"
+		fault.WriteString(". No report from " + plain.List(namesOf(unheard), named) + ", which may have the database")
 		remedy = remedy.Then(problem.AwaitDatabase.Remedy()).Or(problem.StartOverDatabase.Remedy())
 	default:
-		fault += ". No online board has the database"
+		fault.WriteString(". No online board has the database")
 		remedy = remedy.Or(problem.StartOverDatabase.Remedy())
 	}
-	return problem.NoPrimary.Found(fault).Because(remedy.Else(problem.AwaitDatabase.Remedy()))
+	return problem.NoPrimary.Found(fault.String()).Because(remedy.Else(problem.AwaitDatabase.Remedy()))
 }
 
 func (j *judgement) judgeSecondCopy() {

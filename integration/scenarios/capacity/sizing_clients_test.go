@@ -47,7 +47,7 @@ type siege struct {
 }
 
 func newSiege(t *testing.T) *siege {
-	s := &siege{sizingRun: sizingRun{Fleet: fleet.New(t, 3).Within(5 * time.Minute), memory: fleet.SmallBoard}}
+	s := &siege{Fleet: fleet.New(t, 3).Within(5 * time.Minute), memory: fleet.SmallBoard}
 	s.profile, s.roles = foundLimited(s.Fleet, fleet.SmallBoard)
 	s.target, s.client = s.roles.Leader, s.ClientOf(s.roles.Followers[0])
 	s.identity = s.TLSOf(s.target)

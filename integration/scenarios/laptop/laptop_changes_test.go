@@ -113,7 +113,7 @@ func (o owner) makesRequests(from, shell string) {
 	o.types(asWeb+" && agent access list $P && agent cert list $P", 0, "OK", "app/*", "valid")
 	o.types("agent cert revoke web $P && ! "+asWeb+" && agent access off $P", 0, "1 certificate revoked")
 
-	saved := strings.Split(o.types("agent snapshot save $P"+at, 0, "verified"), ":")[0]
+	saved, _, _ := strings.Cut(o.types("agent snapshot save $P"+at, 0, "verified"), ":")
 	o.types("agent snapshot list $P && agent snapshot verify $P && agent snapshot rehearse $P", 0, saved, "intact", "same keys")
 	o.types("agent snapshot export $P --warn-after 0 -- dd of=lab.db", 0, "Exported revision")
 	undo := o.hinted(o.types("agent delete app/ --yes $P", 0, "Deleted 1 key"), "agent restore")

@@ -107,7 +107,7 @@ func TestLaptop_ViaABoardWithoutTLS(t *testing.T) {
 	b := f.Board(1)
 	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, NoTLS: true}, b)
 	p.Seeds = nil
-	o := remoteOwner{owner: owner{Laptop: terminal.NewLaptop(f, f.Board(2), p)}, site: f.OpenSite(f.Board(2), b)}
+	o := remoteOwner{Laptop: terminal.NewLaptop(f, f.Board(2), p), site: f.OpenSite(f.Board(2), b)}
 	url := "http://" + b.Address() + ":2379"
 	o.once("agent etcdctl $P --via "+fleet.SSHHost+" put greeting hello", "OK")
 	o.once("agent etcdctl $P endpoint health --cluster", url+" is healthy")

@@ -52,7 +52,7 @@ func given(self string, edits ...edit) Facts {
 				LedBy: "mv3"}
 		}
 	}
-	c := scene{Facts: Facts{State: s, Lock: Lock{AsOf: t0}, Started: t0, Version: "1", Boot: "first", Gate: gate},
+	c := scene{State: s, Lock: Lock{AsOf: t0}, Started: t0, Version: "1", Boot: "first", Gate: gate,
 		metadata: map[string]rollout.Metadata{}, waited: 10 * time.Second}
 	all(edits...)(&c)
 	c.Fit.Edition = c.Record.Journal.Desired().Change().ID

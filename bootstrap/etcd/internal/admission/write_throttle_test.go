@@ -12,7 +12,7 @@ var t0 = time.Unix(1e9, 0)
 
 // tightPipe has a quota of 32 MiB. At its level 32 MiB are free below the top, so a share is 2 MiB at most.
 func tightPipe() (*throttle, databaseState) {
-	return &throttle{Space: Space{Quota: 32 * mib, Limit: 80 * mib}}, databaseState{inUse: 24 * mib}
+	return &throttle{Quota: 32 * mib, Limit: 80 * mib}, databaseState{inUse: 24 * mib}
 }
 
 // drain writes until the client has to wait, and returns the bytes that passed.
@@ -24,7 +24,7 @@ func drain(p *throttle, a account, bytes int64, l *databaseState, now time.Time)
 }
 
 func TestRoundsOfThePipe(t *testing.T) {
-	greedy := account{client: client{address: "greedy"}}
+	greedy := account{address: "greedy"}
 	for name, c := range map[string]struct {
 		databaseState
 		after time.Duration
@@ -118,7 +118,7 @@ func TestNoSpaceCallsForHelp(t *testing.T) {
 // A snapshot that is read slowly keeps freed pages in use, so the database may stay above its quota for minutes.
 func TestModestClientOutlastsASlowSnapshot(t *testing.T) {
 	p, _ := tightPipe()
-	l, greedy := databaseState{inUse: 33 * mib}, account{client: client{address: "greedy"}}
+	l, greedy := databaseState{inUse: 33 * mib}, account{address: "greedy"}
 	var passed int64
 	for second := range 600 {
 		now := t0.Add(time.Duration(second) * time.Second)

@@ -27,7 +27,7 @@ type OOMWatch struct {
 func WatchOOM(root string, now time.Time) *OOMWatch {
 	var counters []string
 	groups, _ := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
-	for _, line := range strings.Split(string(groups), "\n") {
+	for line := range strings.SplitSeq(string(groups), "\n") {
 		if _, group, ok := strings.Cut(line, ":memory:"); ok {
 			counters = append(counters, filepath.Join(root, "sys/fs/cgroup/memory", group, "memory.oom_control"))
 		} else if group, ok := strings.CutPrefix(line, "0::"); ok {

@@ -2,6 +2,7 @@ package memlimit
 
 import (
 	"fmt"
+	"slices"
 	"sync/atomic"
 
 	"go.etcd.io/etcd/server/v3/etcdserver"
@@ -119,9 +120,9 @@ func trimLog(l embedded.RaftLog, s *etcdserver.EtcdServer, budget LogBudget) {
 
 // lastBeyond returns the index of the newest entry that must go for the rest to fit into keep bytes; 0 if all fit.
 func lastBeyond(entries []*raftpb.Entry, keep int64) uint64 {
-	for i := len(entries) - 1; i >= 0; i-- {
-		if keep -= int64(len(entries[i].GetData())); keep < 0 {
-			return entries[i].GetIndex()
+	for _, entry := range slices.Backward(entries) {
+		if keep -= int64(len(entry.GetData())); keep < 0 {
+			return entry.GetIndex()
 		}
 	}
 	return 0

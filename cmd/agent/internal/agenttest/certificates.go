@@ -34,7 +34,7 @@ func (f *Issuer) IssueCertificate(_ context.Context, app control.Application) (c
 	if files == nil {
 		files = map[string][]byte{"key.pem": []byte("k")}
 	}
-	issued := control.Issued{Dir: "/var/lib/muster-certs/web", Files: files, Rights: control.Rights{Controlled: f.On}}
+	issued := control.Issued{Dir: "/var/lib/muster-certs/web", Files: files, Controlled: f.On}
 	return issued, f.did("issue "+app.Name, app.Grants)
 }
 

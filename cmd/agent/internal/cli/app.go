@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -51,8 +52,8 @@ func New(environ []string, stdin io.Reader, stdout, stderr io.Writer) *App {
 // Getenv looks a variable up in the environment that the shell handed over.
 // The last entry wins, as in a shell.
 func (a *App) Getenv(name string) (string, bool) {
-	for i := len(a.Environ) - 1; i >= 0; i-- {
-		if value, ok := strings.CutPrefix(a.Environ[i], name+"="); ok {
+	for _, v := range slices.Backward(a.Environ) {
+		if value, ok := strings.CutPrefix(v, name+"="); ok {
 			return value, true
 		}
 	}

@@ -27,8 +27,8 @@ func escapeStrings(r wording.Reader, v reflect.Value) {
 	case kind == reflect.String:
 		v.SetString(r.Fact(quote.Text(v.String())))
 	case kind == reflect.Struct:
-		for i := range v.NumField() {
-			escapeStrings(r, v.Field(i))
+		for _, field := range v.Fields() {
+			escapeStrings(r, field)
 		}
 	case kind == reflect.Pointer && !v.IsNil():
 		own := reflect.New(v.Type().Elem())

@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
-
-	"muster/agent/applications"
 )
 
 func TestFirstPin(t *testing.T) {
@@ -20,7 +18,7 @@ func TestFirstPin(t *testing.T) {
 		want         cluster
 	}{{none, none, nil, none}, {a1, none, nil, a1}, {none, a1, nil, a1}, {a1, c2, nil, c2}, {c2, a1, nil, c2},
 		{b1, a1, nil, b1}, {c2, d2, []string{"c"}, d2}} {
-		m := remembered{Fleet: applications.Fleet{Cluster: c.kept.id, Generation: c.kept.generation}, Left: c.left}
+		m := remembered{Cluster: c.kept.id, Generation: c.kept.generation, Left: c.left}
 		if got := firstPin(c.issued, nil, m).cluster; got != c.want {
 			t.Errorf("%+v: %v", c, got)
 		}

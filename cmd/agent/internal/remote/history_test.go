@@ -78,7 +78,7 @@ func TestAccessOffEndsWithItsFleet(t *testing.T) {
 	see := watchFleet(t)
 	off := control.AccessChoice{Count: 3, Off: true}
 	of := func(clusters ...string) snapshots.History {
-		return snapshots.History{Origin: control.Origin{Clusters: clusters}}
+		return snapshots.History{Clusters: clusters}
 	}
 	first := of("a")
 	first.Access = off

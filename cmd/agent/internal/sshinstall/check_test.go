@@ -9,7 +9,6 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/provision"
 	"muster/internal/problem"
-	"muster/internal/signed"
 	"muster/internal/wording"
 	"muster/profiles"
 )
@@ -138,7 +137,7 @@ func TestCheckSystem(t *testing.T) {
 
 func TestPlanWork(t *testing.T) {
 	own := newProfile(t, "lab", 3)
-	offer := provision.Package{Package: signed.Package{Version: "1.0", Size: 20 << 20}, File: "muster.deb"}
+	offer := provision.Package{Version: "1.0", Size: 20 << 20, File: "muster.deb"}
 	const (
 		fresh   = "install Muster 1.0 (arm64), and join the fleet"
 		nothing = "nothing to do, it already belongs to the fleet and runs Muster "
@@ -222,7 +221,7 @@ func TestEvidence(t *testing.T) {
 }
 
 func TestCautions(t *testing.T) {
-	offer := provision.Package{Package: signed.Package{Version: "1.0"}}
+	offer := provision.Package{Version: "1.0"}
 	for want, host := range map[string]facts{
 		"":                     installed("1.0"),
 		"keeps version 0.9":    installed("0.9"),

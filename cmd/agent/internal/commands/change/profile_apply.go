@@ -140,7 +140,7 @@ func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 		return err
 	}
 	values := p.Settings().Only(settings.Rolling)
-	request := settingsRequest{EditionRequest: control.EditionRequest{Values: values},
+	request := settingsRequest{Values: values,
 		digest: remote.Digest("profile apply", values.String())}
 	if over, err := g.followEarlierSettings(ctx, o, request); over {
 		return err
@@ -162,11 +162,12 @@ func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 	if len(differences) == 0 && lateToo && !fleet.Failed {
 		return g.Println(nothingToChange)
 	}
-	shown := changesText(differences, fleet)
+	var shown strings.Builder
+	shown.WriteString(changesText(differences, fleet))
 	for _, caution := range p.Cautions(fleet.Boards, fleet.Voters) {
-		shown += caution + ".\n"
+		shown.WriteString(caution + ".\n")
 	}
-	return g.rollOut(ctx, o, fleet, request, shown)
+	return g.rollOut(ctx, o, fleet, request, shown.String())
 }
 
 // refuseClearing keeps a file from clearing the destination of the external copies or of the alarm. The file probably
@@ -194,7 +195,7 @@ func (g *Group) profileBack(ctx context.Context, o applyOptions) error {
 	if err := g.checkApply(o); err != nil {
 		return err
 	}
-	request := settingsRequest{EditionRequest: control.EditionRequest{Back: true}, digest: remote.Digest("profile back")}
+	request := settingsRequest{Back: true, digest: remote.Digest("profile back")}
 	if over, err := g.followEarlierSettings(ctx, o, request); over {
 		return err
 	}

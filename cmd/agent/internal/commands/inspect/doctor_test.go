@@ -80,10 +80,10 @@ func TestDoctorKeepsCommandsWhole(t *testing.T) {
 	const fits = "agent cert issue kitchen-display --out kitchen-display-new --days 9 --gateway"
 	const long = "agent cert issue the-kitchen-display --out the-kitchen-display-new --days 365 --gateway"
 	text := diagnosisText(diagnosis{Cluster: strings.Repeat("lab", 18), From: "raspberrypi-kitchen", Boards: 6,
-		Findings: []doctor.Finding{{Problem: problem.Problem{Grade: problem.Unknown, Fault: strings.Repeat("word ", 30) + "end",
+		Findings: []doctor.Finding{{Grade: problem.Unknown, Fault: strings.Repeat("word ", 30) + "end",
 			Remedy: problem.Hint(strings.Join([]string{
 				"on pi-2:  " + fits, "on pi-2:  " + long, "on pi-2:  agent explain", "if it is blocked:  " + fits,
-				strings.Repeat("word ", 12) + "`agent recover --check` shows it"}, "\n"))}}}}, false,
+				strings.Repeat("word ", 12) + "`agent recover --check` shows it"}, "\n"))}}}, false,
 		wording.Reader{}, false)
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSuffix(line, "\n"); len(line) > 80 && line != long {

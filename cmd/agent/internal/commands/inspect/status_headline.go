@@ -31,15 +31,16 @@ func outageText(s control.Status, r wording.Reader, p output.Palette) string {
 	if headline == "" {
 		return ""
 	}
-	text := p.Bad(output.Sentence(headline)) + "\n"
+	var text strings.Builder
+	text.WriteString(p.Bad(output.Sentence(headline)) + "\n")
 	// A standby's own hint knows nothing of the voters' memory.
 	if o := s.Outage; o != nil && o.Hint != "" &&
 		(s.Board.Hint == "" || o.Cause == control.OutageMemory && s.Board.Hint != o.Hint) {
 		for step := range strings.Lines(r.List(o.Remedy(), 0)) {
-			text += output.Sentence(capitalized(step, r)) + "\n"
+			text.WriteString(output.Sentence(capitalized(step, r)) + "\n")
 		}
 	}
-	return text + "\n"
+	return text.String() + "\n"
 }
 
 // capitalized begins a sentence with a capital letter, unless its first word is a name.

@@ -110,8 +110,8 @@ func TestEjectFinishesBetweenTwoDisks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := statedir.Record{ID: "a"}
-	b.Life = statedir.NewLife()
+	b := statedir.Record{ID: "a",
+		Life: statedir.NewLife()}
 	if err := errors.Join(d.Keep(&b, b), d.Close(), os.Remove(control.SocketPath(a.RunDir)),
 		placing.NoteEject(config, out), os.Mkdir(d.Path("etcd.ejected-"+b.Life), 0o700),
 		os.Mkdir(filepath.Join(out, "data.part"), 0o700),

@@ -138,5 +138,5 @@ func (g *Group) LeaveAsSigned(ctx context.Context, a signed.Action) error {
 		return g.Service.Stop(ctx)
 	}
 	local := Group{App: g.App, Service: &service}
-	return local.leave(ctx, boardOptions{OperationOptions: cli.OperationOptions{Yes: true, Timeout: a.Timeout}})
+	return local.leave(ctx, boardOptions{Yes: true, Timeout: a.Timeout})
 }

@@ -234,25 +234,26 @@ func (g *Group) confirmExpulsion(ctx context.Context, o cli.OperationOptions, be
 		return "", err
 	}
 	boards := strings.Join(out, ", ")
-	text := fmt.Sprintf("%s, which usually takes less than a minute. These boards will get the new secret: %s.",
-		apps.promise(boards), strings.Join(who.Follow, ", "))
+	var text strings.Builder
+	text.WriteString(fmt.Sprintf("%s, which usually takes less than a minute. These boards will get the new secret: %s.",
+		apps.promise(boards), strings.Join(who.Follow, ", ")))
 	if before.Fleet != nil && before.Fleet.Secret.Next != "" {
-		text += "\nThis also ends the secret rotation that is in progress. Both its old and its new secret will stop working."
+		text.WriteString("\nThis also ends the secret rotation that is in progress. Both its old and its new secret will stop working.")
 	}
 	if len(who.Behind) > 0 {
-		text += fmt.Sprintf("\nThese boards are offline, and will be locked out too: %s. To keep them in the fleet, "+
-			"bring them online first.", strings.Join(who.Behind, ", "))
+		text.WriteString(fmt.Sprintf("\nThese boards are offline, and will be locked out too: %s. To keep them in the fleet, "+
+			"bring them online first.", strings.Join(who.Behind, ", ")))
 	}
 	for _, name := range slices.Sorted(maps.Keys(who.Renewed)) {
-		text += fmt.Sprintf("\nThe identity key of %s changed on %s. Either its disk was erased then, or another "+
+		text.WriteString(fmt.Sprintf("\nThe identity key of %s changed on %s. Either its disk was erased then, or another "+
 			"device is using its name. If you did not erase or replace that disk, expel that board too.",
-			name, who.Renewed[name].Format(time.DateOnly))
+			name, who.Renewed[name].Format(time.DateOnly)))
 	}
 	if fleet := g.Laptop.Fleet; fleet != nil {
-		text += recipientText(fleet.Target(), fleet.TargetKnownSince())
+		text.WriteString(recipientText(fleet.Target(), fleet.TargetKnownSince()))
 	}
 	edition := g.survivingSettings(ctx, before)
-	return edition, g.Confirm(ctx, o.Yes, text+"\n"+apps.before(boards)+edition+endingCertificates(out, issued, g.Now()))
+	return edition, g.Confirm(ctx, o.Yes, text.String()+"\n"+apps.before(boards)+edition+endingCertificates(out, issued, g.Now()))
 }
 
 // refusedByAll reports whether no member answers this board's certificate any more.

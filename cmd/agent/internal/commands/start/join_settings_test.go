@@ -81,8 +81,8 @@ func TestAdoptLeavesTheEditionInForce(t *testing.T) {
 	}
 	a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 	a.Service.EnableStart = func(context.Context, bool) error { return nil }
-	o := adoptOptions{join: joinOptions{profile: path, noWait: true}}
-	o.ConfigDir = a.Global.ConfigDir
+	o := adoptOptions{join: joinOptions{profile: path, noWait: true},
+		ConfigDir: a.Global.ConfigDir}
 	if err := groupOf(a).startAdopted(t.Context(), o); err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -18,11 +19,12 @@ import (
 )
 
 func (r *Reboot) commandLine() string {
-	line := quote.Shell(r.Command[0])
+	var line strings.Builder
+	line.WriteString(quote.Shell(r.Command[0]))
 	for _, arg := range r.Command[1:] {
-		line += " " + quote.Shell(arg)
+		line.WriteString(" " + quote.Shell(arg))
 	}
-	return line
+	return line.String()
 }
 
 // runCommand runs the owner's command to its end. An interruption is passed on, and never becomes a kill.
