@@ -12,11 +12,11 @@ var (
 	SnapshotOverdue = warning(Kind{ID: "backup/snapshot", Grade: Broken, Common: true,
 		Brief: "a snapshot is overdue",
 		Meaning: "changes have gone too long without a verified snapshot: see [Age and " +
-			"lag](backups.md#age-and-lag)",
+			"lag](../operate/backup.md#age-and-lag)",
 		Remedy: "run `agent snapshot save` to take a snapshot now, or to see why snapshots fail"})
 	CopyOverdue = warning(Kind{ID: "backup/copy", Grade: Broken, Common: true,
 		Brief:   "an external copy of the data is overdue",
-		Meaning: "changes have gone too long without an external copy: see [Age and lag](backups.md#age-and-lag)",
+		Meaning: "changes have gone too long without an external copy: see [Age and lag](../operate/backup.md#age-and-lag)",
 		Remedy: "[mention] check the USB drive or network share that backup.to in the profile points to, or the " +
 			"timer that runs `agent snapshot export`"})
 	ExportsStopped = warning(Kind{ID: "backup/export", Grade: Broken, Common: true,
