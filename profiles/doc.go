@@ -17,7 +17,7 @@
 // certificate authority (ECDSA P-256) and a fingerprint from it. Each has its own label, and is bound to the cluster's
 // name. The authority's key and subject depend only on the secret and that name, so every board computes the same
 // authority and nothing has to be distributed. It also means that anyone who has the secret can issue certificates (see
-// docs/operate/security.md).
+// SECURITY.md).
 //
 // Beacons carry the cluster's name and a truncated fingerprint, so that a board with a wrong secret can report that
 // instead of being silently ignored.

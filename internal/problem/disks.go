@@ -29,7 +29,7 @@ var (
 	DiskLow = warning(Kind{ID: "disk/low", Grade: Weak,
 		Brief: "this board's disk is running out of space",
 		Meaning: "the disk that stores this board's data is running out of space. The grade becomes broken shortly " +
-			"before etcd lacks room to work; see [Disk space](../operate/monitoring.md#disk-space)",
+			"before etcd lacks room to work; see [Disk space](../operate/troubleshooting.md#a-disk-is-full-or-failing)",
 		Remedy: "[space] free up disk space on that board, but do not delete etcd's own files"})
 	DiskNearlyFull = cause("disk/nearly-full", DiskLow.Remedy).graded(Broken)
 	DiskFull       = warning(Kind{ID: "disk/full", Grade: Broken,

@@ -5,7 +5,7 @@ var (
 	OperationUnfinished = warning(Kind{ID: "order/unfinished", Grade: Broken, Common: true,
 		Brief: "an operation did not finish",
 		Meaning: "a restore, a deletion or an access change was interrupted: see [Interrupted " +
-			"commands](../operate/interrupted.md)",
+			"commands](../operate/troubleshooting.md#an-interrupted-command)",
 		Remedy: "[if or] to leave the operation unfinished and clear this warning, run `agent salvage --dismiss " +
 			"{OPERATION}`"})
 	ResumeRestore = cause("order/resume-restore",

@@ -31,7 +31,7 @@ func TestSnapshot_OpensWithStockEtcd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(manual), "### Open a snapshot with stock etcd\n")
+	_, section, _ := strings.Cut(string(manual), "## Open a snapshot with stock etcd\n")
 	block := regexp.MustCompile(`(?m)(^    .*\n)+`).FindString(section)
 	script := strings.ReplaceAll(block, "    $ ", "")
 	// A person takes longer to type the last command than etcd needs to start.
