@@ -31,6 +31,17 @@ func TestBugReportThatStaysTooLargeSaysSo(t *testing.T) {
 	}
 }
 
+func TestBugReportShowsALeakedGoroutine(t *testing.T) {
+	go func() { <-make(chan int) }()
+	at := loopback(t, 1)[0]
+	one := startAgent(t, t.TempDir(), "one", at, loopbackProfile(t, 5, 3, at))
+	one.status(t, "runs", func(control.Status) bool { return true })
+	d, err := one.client.Dossier(t.Context(), boardID("one"))
+	if err != nil || !strings.Contains(d.GoroutineLeaks, t.Name()) {
+		t.Errorf("%v; the leaks are: %s", err, d.GoroutineLeaks)
+	}
+}
+
 // largeBugReport fetches the bug report of a board whose long events stand in for the state of a large fleet.
 func largeBugReport(t *testing.T, text func() string) (d control.Dossier, eventBytes int, err error) {
 	at, dir := loopback(t, 2), t.TempDir()

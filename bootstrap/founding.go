@@ -40,8 +40,8 @@ func decideFounding(s State) Action {
 			WaitsFor: []string{"cluster"}}.advise(problem.FleetOff.Remedy()))
 	case s.Want.JoinOnly:
 		return withSeeds(s, Action{Do: Wait, Row: FoundNever,
-			Why: "no cluster has been discovered, and this board will not create one because the profile sets " +
-				"`founding: never`",
+			Why: "no cluster has been discovered, and this board was prepared only to join an existing one (its own " +
+				"copy of the profile has `founding: never`)",
 			WaitsFor: []string{"cluster"}}.advise(problem.FleetUnseen.Remedy()))
 	case s.Want.Vote == VoteNever:
 		return withSeeds(s, Action{Do: Wait, Row: FoundNever,
@@ -288,7 +288,7 @@ func FoundingRefusal(s State) string {
 	limit := s.Want.terms().Limit()
 	switch {
 	case s.Want.JoinOnly:
-		return "its profile sets `founding: never`"
+		return "it was prepared only to join an existing cluster (its own copy of the profile has `founding: never`)"
 	case s.Want.Vote == VoteNever:
 		return "its profile lists it under `never_vote`"
 	case !s.Disk.writable():

@@ -314,7 +314,7 @@ func leaderGoesLast(s State) string {
 	case len(before) > 0:
 		return fmt.Sprintf("this board is the leader and restarts after %s", someOf(before))
 	case s.Cluster.voters() > 1 && s.Now.Sub(s.Restart.Since) < notice:
-		return "this board is the leader and restarts last"
+		return "this board is the leader, and first checks for a moment whether other voters are about to restart too"
 	}
 	return ""
 }

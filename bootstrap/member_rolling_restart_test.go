@@ -77,13 +77,13 @@ func restartRows() []row {
 			s.Etcd.Leader, s.peer("c").Restarts, s.peer("b").Healthy = true, true, false
 		}, Wait, "because b is not healthy"},
 		{"restart/asked the leader listens first", follower,
-			func(s *State) { s.Etcd.Leader, s.Restart.Since = true, t0 }, Wait, "is the leader and restarts last"},
+			func(s *State) { s.Etcd.Leader, s.Restart.Since = true, t0 }, Wait, "is the leader, and first checks"},
 		{"restart/asked the leader still listens after a second", follower,
 			func(s *State) { s.Etcd.Leader, s.Restart.Since = true, t0.Add(-time.Second) }, Wait,
-			"is the leader and restarts last"},
+			"is the leader, and first checks"},
 		{"restart/asked an awaited leader listens too", follower,
 			func(s *State) { s.Etcd.Leader, s.Restart.Since, s.Restart.Awaited = true, t0, true }, Wait,
-			"is the leader and restarts last"},
+			"is the leader, and first checks"},
 		{"restart/asked an awaited leader listens briefly", follower, func(s *State) {
 			s.Etcd.Leader, s.Restart.Since, s.Restart.Awaited = true, t0.Add(-time.Second), true
 		}, TakeRestartLock, ""},

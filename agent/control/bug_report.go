@@ -18,6 +18,8 @@ type Dossier struct {
 	Log      []json.RawMessage `json:"log"` // recent log lines of the agent and etcd, oldest first
 	// PreviousLog is the end of the previous run, as in a [LogPage].
 	PreviousLog []json.RawMessage `json:"previous_log,omitempty"`
+	// GoroutineLeaks is Go's profile of the agent's goroutines that can never run again. It has no arguments of calls.
+	GoroutineLeaks string `json:"goroutine_leaks,omitempty"`
 }
 
 // Collector is an Agent that can fetch the bug report of any board that is online.

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/integration/outside"
 )
 
 var (
@@ -68,6 +70,9 @@ func TestLife(t *testing.T) {
 			r.Shuffle(len(commands), func(a, b int) { commands[a], commands[b] = commands[b], commands[a] })
 		}
 		l.live(drawEpisode(r, commands[i%len(commands)]))
+	}
+	if !t.Failed() {
+		outside.MustLeakNoGoroutine(t, must(t, l.in[0], "agent", "report", "-"), len(l.in))
 	}
 }
 

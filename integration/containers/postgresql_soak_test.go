@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/integration/outside"
 	"muster/internal/testtier"
 )
 
@@ -113,6 +114,7 @@ func TestPostgreSQLSoak(t *testing.T) {
 			s.dropLoad()
 		}
 	}
+	outside.MustLeakNoGoroutine(t, must(t, s.in[0], "agent", "report", "-"), len(s.in))
 }
 
 // TestPostgreSQLSoakCanFail plants a fault for each of the soak's checks.

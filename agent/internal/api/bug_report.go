@@ -10,6 +10,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"runtime"
+	"runtime/pprof"
 	"strings"
 	"time"
 
@@ -126,8 +127,11 @@ func (s *Server) ownBugReport(ctx context.Context) (json.RawMessage, error) {
 	if p := v.Profile; p != nil {
 		d.Settings = p.Settings().Shown()
 	}
-	var failed [4]error
+	var failed [5]error
 	var document []byte
+	var leaks strings.Builder
+	failed[4] = pprof.Lookup("goroutineleak").WriteTo(&leaks, 1)
+	d.GoroutineLeaks = leaks.String()
 	d.Status, failed[0] = json.Marshal(status.WithoutHardwareIDs())
 	d.State, failed[1] = json.Marshal(v.State)
 	d.Events, failed[2] = json.Marshal(s.EventLog.After(0))

@@ -1,12 +1,9 @@
 package diagnosis
 
 import (
-	"archive/tar"
-	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"regexp"
 	"strings"
 	"syscall"
@@ -17,29 +14,6 @@ import (
 	"muster/internal/testtier"
 )
 
-// unpackReport returns the files of an archive by name.
-func unpackReport(t *testing.T, archive string) map[string]string {
-	t.Helper()
-	zip, err := gzip.NewReader(strings.NewReader(archive))
-	if err != nil {
-		t.Fatal(err)
-	}
-	files := map[string]string{}
-	for r := tar.NewReader(zip); ; {
-		h, err := r.Next()
-		if errors.Is(err, io.EOF) {
-			return files
-		} else if err != nil {
-			t.Fatal(err)
-		}
-		content, err := io.ReadAll(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		files[strings.TrimPrefix(h.Name, "muster-report/")] = string(content)
-	}
-}
-
 // TestReport_StackOfACrash: etcd crashes, the agent restarts and so forgets its log, and the report has the stack.
 func TestReport_StackOfACrash(t *testing.T) {
 	f := fleet.New(t, 1)
@@ -48,7 +22,7 @@ func TestReport_StackOfACrash(t *testing.T) {
 	frame := regexp.MustCompile(`"stack": ?"\S+ \w+\.\w+:\d+`)
 	hasStack := func(file string) func(context.Context) error {
 		return func(context.Context) error {
-			for name, content := range unpackReport(t, f.Must(b, "agent", "report", "-")) {
+			for name, content := range outside.UnpackReport(t, f.Must(b, "agent", "report", "-")) {
 				if strings.HasSuffix(name, file) && frame.MatchString(content) {
 					return nil
 				}
@@ -96,7 +70,7 @@ func TestReport_AllBoardsWithoutSecretsOrUserData(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files := unpackReport(t, string(archive))
+	files := outside.UnpackReport(t, string(archive))
 	t.Logf("%d bytes; %s", len(archive), files["README.txt"])
 	for name, content := range files {
 		for _, planted := range []string{"MARKED", token[1], strings.TrimPrefix(p.Secret, "mst1-"), "PRIVATE KEY"} {
@@ -127,7 +101,7 @@ func TestReport_AllBoardsWithoutSecretsOrUserData(t *testing.T) {
 	f.StopAgent(c.Standbys[0])
 	f.Await("it is gone", c.Voters, outside.SeesAlive(3))
 	c.Followers[0].PowerCut()
-	readme := unpackReport(t, f.Must(c.Leader, "agent", "report", "-"))["README.txt"]
+	readme := outside.UnpackReport(t, f.Must(c.Leader, "agent", "report", "-"))["README.txt"]
 	if !strings.Contains(readme, "complete for 2 of 4") || !strings.Contains(readme, off+": is offline") ||
 		!strings.Contains(readme, cut+": ") {
 		t.Error(readme)

@@ -87,6 +87,7 @@ func TestSoak(t *testing.T) {
 	}
 	s.report(workload.Span{From: begun, To: time.Now()})
 	if len(s.needed) == 0 {
+		outside.MustLeakNoGoroutine(t, s.Must(s.roles.Leader, "agent", "report", "-"), len(s.Boards()))
 		s.expelVoter()
 	}
 }

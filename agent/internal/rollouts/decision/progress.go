@@ -231,7 +231,7 @@ func (f Facts) holderName() string {
 	if lost := f.Record.Lost; lost.Token == f.Lock.Holder {
 		return lost.Name
 	}
-	return "an unknown board"
+	return "a board that has not been discovered yet"
 }
 
 // failures returns the failures that the owner has not dealt with.

@@ -50,7 +50,7 @@ func TestProgress(t *testing.T) {
 		{"the guard has not", all(heldBy("s1"), shows(rollout.StepChanging, rollout.Package, "s1"), off("s1"),
 			after(gate.Timeout+5*time.Minute)), rollout.Halted, "s1 went offline while holding", "rollout/halted"},
 		{"this agent has never met it", all(lostHolder, unseen("s1"), after(gate.Timeout)), rollout.Halted,
-			"an unknown board",
+			"a board that has not been discovered yet",
 			"rollout/halted"},
 		{"but the agent before has", all(lostHolder, unseen("s1"), restarted, after(gate.Timeout)), rollout.Halted,
 			"s1 went offline while holding", "rollout/halted"},

@@ -192,8 +192,9 @@ status.*, doctor.*   the fleet as that board sees it
 version.json         the version of the program that created this report
 boards/NAME-ID/      the files from each board: status.json, events.json, versions.json,
                      settings.txt, state.json (as "agent explain --dump"), log.jsonl
-                     (agent and etcd, since the agent started), and previous.jsonl
-                     (as "agent logs --previous")
+                     (agent and etcd, since the agent started), previous.jsonl
+                     (as "agent logs --previous"), and goroutineleak.txt (the agent's
+                     goroutines that are stuck for good)
 
 "(omitted)" replaces text that may contain a secret or user data.
 `

@@ -49,6 +49,9 @@ func (r *reportArchive) board(b control.BoardSeen, d control.Dossier) {
 	if d.Settings != nil {
 		r.text(dir+"settings.txt", output.Printable(settings.Values(d.Settings).String()))
 	}
+	if d.GoroutineLeaks != "" {
+		r.text(dir+"goroutineleak.txt", d.GoroutineLeaks)
+	}
 	r.log(dir+"log.jsonl", d.Log)
 	r.log(dir+"previous.jsonl", d.PreviousLog)
 }
