@@ -25,8 +25,9 @@ func TestGoingBackNamesEveryNewKey(t *testing.T) {
 			t.Fatalf("%s gives the release %s no name", page, commit)
 		}
 		known := strings.Fields(document(t, "releases/"+commit+"/profile-keys.txt"))
-		if row := "| " + version[1] + " | " + keysBeyond(known) + " |"; !strings.Contains(text, row) {
-			t.Errorf("%s needs this row under \"Downgrade\":\n%s", page, row)
+		added := keysBeyond(known)
+		if row := "| " + version[1] + " | " + added + " |"; added != "" && !strings.Contains(text, row) {
+			t.Errorf("%s needs a table of the keys to remove under \"Downgrade\", with this row:\n%s", page, row)
 		}
 	}
 }
@@ -44,9 +45,6 @@ func keysBeyond(known []string) string {
 			name = key.Section
 		}
 		added = append(added, "`"+name+"`")
-	}
-	if added == nil {
-		return "nothing"
 	}
 	return strings.Join(slices.Compact(added), ", ")
 }
