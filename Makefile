@@ -125,23 +125,30 @@ PURE      := bootstrap agent/internal/sim
 # The slowest packages start first.
 SLOWEST   := bootstrap/etcd agent cmd/agent discovery cmd/agent/internal/commands/start
 UNITS      = $(SLOWEST) $(filter-out $(SLOWEST) $(SCENARIOS) $(PURE),$(shell $(GO) list ./... | cut -d/ -f2-))
+# The race detector compiles each package once more, and slows its tests several times. So a commit's check uses it only
+# for packages that start goroutines or have locks. It leaves out the commands, which end after one request, and the rigs.
+CONCURRENT = $(filter-out cmd/agent/internal/commands/% integration/% tools/%,$(foreach dir,$(UNITS),$(if $(shell \
+	grep -lE --exclude='*_test.go' '^\s*go |\.Go\b|AfterFunc|sync\.(RW)?Mutex|"sync/atomic"' $(dir)/*.go),$(dir))))
+RACED      = $(if $(MUSTER_LONG),$(UNITS),$(CONCURRENT))
 # These tests below cmd/agent run separately, without the race detector. The first two take minutes with it. The others
 # read the manual or the whole tree, and would otherwise repeat the package after any edit.
 UNRACED   := ^Test(OwnerKeyWithAPassphrase|HintsRun|HintsAreFound|Arrows|Documents|SourcesName|IndexLists|GoingBackNames
 UNRACED   := $(UNRACED)|UpgradingEtcd|OwnersFind|WhatEtcdLogs|ReferenceOf|AlertsFollow|ManualLists|HintsSuit)
 # Tests that start etcd wait more than they work. They use a plain agent as the server, because that is much faster.
-UNIT      := MUSTER_CHILD=$$($(REPORT) agent) $(UNITTEST) -short -p 4 -parallel 6 -timeout 40m
+# lint runs go vet, which would otherwise analyze all modules again for the race detector.
+UNIT      := MUSTER_CHILD=$$($(REPORT) agent) $(UNITTEST) -vet=off -short -p 4 -parallel 6 -timeout 40m
 
 unit: ## the tests of all packages but the scenarios and the simulation, with -short
 	$(UNIT) -skip '^TestEveryCombination' $(addprefix ./,$(UNITS) bootstrap)
 
-race: ## unit with the race detector, which needs a C compiler
+race: ## unit, with the race detector for the concurrent packages; MUSTER_LONG=1 for all; needs a C compiler
 	@$(call need,cc,gcc libc6-dev)
-	CGO_ENABLED=1 $(UNIT) -race -skip '$(UNRACED)' $(addprefix ./,$(UNITS))
+	CGO_ENABLED=1 $(UNIT) -race -skip '$(UNRACED)' $(addprefix ./,$(RACED))
+	$(if $(MUSTER_LONG),,$(UNIT) -skip '$(UNRACED)' $(addprefix ./,$(filter-out $(CONCURRENT),$(UNITS))))
 	$(UNIT) -run '$(UNRACED)' ./cmd/agent ./cmd/agent/internal/commands/change
 
 # The worlds are garbage soon. To collect it less often takes a third less time.
-WORLDS := GOGC=400 $(GOTEST) -timeout 2h
+WORLDS := GOGC=400 $(GOTEST) -vet=off -timeout 2h
 
 worlds: ## the decisions in every combination of facts, all interleavings of foundings, and the simulation with its planted faults
 	$(WORLDS) -parallel 2 $(addprefix ./,$(PURE) bootstrap/founding agent/internal/rollouts/decision)

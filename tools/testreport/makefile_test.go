@@ -73,6 +73,31 @@ func TestEverySuiteIsInATierAndStrict(t *testing.T) {
 	}
 }
 
+// TestRaceLeavesNoPackageOut also checks that a release uses the race detector for more packages than a commit.
+func TestRaceLeavesNoPackageOut(t *testing.T) {
+	units := variable(t, "UNITS")
+	for setting, racesAll := range map[string]bool{"MUSTER_LONG=": false, "MUSTER_LONG=1": true} {
+		var raced, all []string
+		for line := range strings.Lines(commandsOf(t, "race", setting)) {
+			if !strings.Contains(line, " -skip ") {
+				continue
+			}
+			for _, word := range strings.Fields(line[strings.LastIndex(line, "'"):])[1:] {
+				dir := strings.TrimPrefix(word, "./")
+				if all = append(all, dir); strings.Contains(line, " -race ") {
+					raced = append(raced, dir)
+				}
+			}
+		}
+		if !slices.Equal(slices.Sorted(slices.Values(all)), slices.Sorted(slices.Values(units))) {
+			t.Errorf("%s: make race tests %v, want each of %v once", setting, all, units)
+		}
+		if !slices.Contains(raced, "discovery") || slices.Contains(raced, "agent/doctor") != racesAll {
+			t.Errorf("%s: the race detector runs on %v", setting, raced)
+		}
+	}
+}
+
 func TestSuiteFailsWithoutItsPrograms(t *testing.T) {
 	path := t.TempDir()
 	for _, name := range []string{"go", "sed"} {
