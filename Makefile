@@ -18,8 +18,8 @@ endif
 
 # The three tiers. Each word is a target below.
 COMMIT_CHECK  := race cross worlds scenarios
-RELEASE_CHECK := lint $(COMMIT_CHECK) upgrade speed applications
-SEARCHES      := soak life postgresql chaos fuzz sim sim-rollouts sizing recipes arm64 rebuild
+RELEASE_CHECK := lint $(COMMIT_CHECK) upgrade speed
+SEARCHES      := extended applications soak life postgresql chaos fuzz sim sim-rollouts sizing recipes arm64 rebuild
 
 REPORT   := $(GO) run ./tools/testreport
 # These fail if no test ran. A unit test may skip for lack of root or a program; in any other suite it fails.
@@ -93,7 +93,7 @@ test: $(if $(filter test-all,$(MAKECMDGOALS)),,unit) ## the unit tests: needs on
 test-all: ## checks a commit; a second run repeats only what has changed or failed (root)
 	@MUSTER_REQUIRE_BOARDS=1 $(REPORT) stages $(COMMIT_CHECK)
 
-release-check: ## test-all with all scenarios, upgrades from the last release, and the limits on speed (root)
+release-check: ## test-all with the long scenarios, upgrades from the last release, and the limits on speed (root)
 	@MUSTER_REQUIRE_BOARDS=1 MUSTER_LONG=1 $(REPORT) stages $(RELEASE_CHECK)
 
 FOR ?= 6h
@@ -165,10 +165,6 @@ upgrade: ## fleets of the last release and of 0.5.0, upgraded while a client wri
 speed: ## the limits on gaps and speed, one scenario at a time; needs an idle machine (root)
 	@MUSTER_LONG=1 MUSTER_SPEED=1 $(QUEUE) '$(RUN)' $(SCENARIOS) discovery
 
-applications: ## PostgreSQL, Kubernetes, locks, logins and watches through all routine work; needs an idle machine; STEPS='restart|seat' for some steps, RELEASED=1 for the last release, LARGE=1 for large values (root)
-	MUSTER_SPEED=1 $(GOTEST) -v -timeout 40m -run '^TestApplications' ./integration/containers \
-		$(if $(STEPS),-steps '$(STEPS)') $(if $(RELEASED),-released) $(if $(LARGE),-large)
-
 # The searches. SEED=N repeats one.
 
 SEED     ?= 1
@@ -180,6 +176,14 @@ RECIPE   ?= .
 # Counted, because a fuzz run that ends by time now and then fails for just that.
 FUZZTIME ?= 20000x
 FUZZ     := $(GOTEST) -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 20x -fuzz
+
+extended: ## the scenarios for which the release check has no time, and then their limits on speed; RUN=PostgreSQL for some (root)
+	@MUSTER_LONG=1 MUSTER_EXTENDED=1 $(QUEUE) '$(RUN)' $(SCENARIOS)
+	$(if $(filter .,$(RUN)),@MUSTER_LONG=1 MUSTER_EXTENDED=1 MUSTER_SPEED=1 $(QUEUE) . $(SCENARIOS))
+
+applications: ## PostgreSQL, Kubernetes, locks, logins and watches through all routine work; needs an idle machine; STEPS='restart|seat' for some steps, RELEASED=1 for the last release, LARGE=1 for large values (root)
+	MUSTER_SPEED=1 $(GOTEST) -v -timeout 40m -run '^TestApplications' ./integration/containers \
+		$(if $(STEPS),-steps '$(STEPS)') $(if $(RELEASED),-released) $(if $(LARGE),-large)
 
 soak: ## five small boards under writers and faults for an hour, with no command typed; SOAK=10m for another length (root)
 	MUSTER_SPEED=1 $(AFRESH) -run '^TestSoak' ./integration/scenarios/soak -soak $(SOAK) -soak-seed $(SEED)

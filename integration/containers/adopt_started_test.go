@@ -43,7 +43,7 @@ ETCD_LISTEN_CLIENT_URLS=http://%[3]s:2379
 // TestAdoptAsOwnersStartIt adopts, undoes that, and adopts again. Only etcd's own unit and process are touched, and
 // what still starts the old server at a boot does no harm.
 func TestAdoptAsOwnersStartIt(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	f := New(t, 3, packaged(t, debian{suite: bookworm, with: "etcd", more: []string{"cron", "etcd-server"}}))
 	f.PowerOn()

@@ -30,7 +30,7 @@ func atHome(t *testing.T, b *Board, script string) string {
 
 // TestAdoptByAnyName finds the one server among processes that look like it, and runs no program to find out.
 func TestAdoptByAnyName(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := debianEtcd(t, 1)
 	b := f.Board(1)
 	b.WriteFile("/etc/systemd/system/store.service", fmt.Appendf(nil,
@@ -64,7 +64,7 @@ test ! -e ran; for i in 1 3 4; do systemctl is-active other$i; done`)
 
 // TestAdoptDebianAsInstalled follows the manual with the package's own settings, and asks from another machine.
 func TestAdoptDebianAsInstalled(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := debianEtcd(t, 2)
 	b, neighbour := f.Board(1), f.Board(2)
 	atHome(t, b, `systemctl enable --now etcd; etcdctl put answer 42
@@ -124,7 +124,7 @@ ETCD_LISTEN_CLIENT_URLS=https://0.0.0.0:2379
 
 // TestAdoptRefusedMovesBySnapshot follows the hint and the manual with a cluster that has its own TLS and users.
 func TestAdoptRefusedMovesBySnapshot(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	for _, version := range []string{"3.4", "3.5.35", "3.6.16"} {
 		t.Run(version, func(t *testing.T) { moveBySnapshot(t, version) })
 	}

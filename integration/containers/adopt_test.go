@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // byHand is the unit of an owner who runs etcd by hand. The server does not listen on 127.0.0.1.
@@ -75,6 +76,7 @@ func sectionCommands(t *testing.T, page, section string) []command {
 
 // TestDocumentedAdoption does what docs/start/migrating.md says, on the boards that it says it of.
 func TestDocumentedAdoption(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	installed(t, suite(t)) // for the package
 	f := New(t, 4, suite(t).bare())

@@ -60,7 +60,7 @@ type alarmOwner struct {
 // TestAlarm sets the alarm from a laptop, as the manual says, at first with a mistyped URL. It then breaks the fleet in
 // four ways and upgrades it.
 func TestAlarm(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	boards.Require(t, Needed())
 	t.Parallel()
 	f := New(t, 6, installed(t, suite(t)))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // limit is for what takes a second or two on an idle machine. Like the other deadlines here, it only ends a test that
@@ -50,6 +51,7 @@ func eventually(t testing.TB, what string, probe func(context.Context) error) {
 }
 
 func TestBoardsBoot(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := New(t, 2, suite(t).bare())
 	begin := time.Now()
@@ -145,6 +147,7 @@ func TestBoardsCannotSetTheClock(t *testing.T) {
 
 // What a test leaves behind stays on the machine for ever, so the bed's own end is looked at from outside.
 func TestNothingIsLeft(t *testing.T) {
+	testtier.Long(t)
 	var dir, network string
 	var groups []string
 	t.Run("boards", func(t *testing.T) {

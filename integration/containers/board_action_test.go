@@ -24,7 +24,7 @@ func (o cardOwner) prepareSigning(f *Fleet, size string) []byte {
 
 // TestOneBoardFromALaptop renames, reboots and retires a board through root's unit.
 func TestOneBoardFromALaptop(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	boards.Require(t, Needed())
 	t.Parallel()
 	f := New(t, 3, installed(t, suite(t)))

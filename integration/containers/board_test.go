@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // TestIdle is a board with the package and no profile that can be used, until there is one, and again afterwards.
 func TestIdle(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := New(t, 1, installed(t, suite(t)))
 	b := f.Board(1)
@@ -110,6 +112,7 @@ func TestClonedMachineID(t *testing.T) {
 
 // TestJoin is the command line on a board that has the package and no profile yet.
 func TestJoin(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := New(t, 1, installed(t, suite(t)))
 	b := f.Board(1)

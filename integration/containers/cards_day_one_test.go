@@ -23,7 +23,7 @@ const (
 
 // TestCardsDayOne takes three cards to a cluster with "agent init" and "agent card", adds a board, and upgrades.
 func TestCardsDayOne(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	l, all := newReaderLaptop(t, 4)
 	first, early, used, added := all[0], all[1], all[2], all[3]
 	for _, b := range all {
@@ -95,7 +95,7 @@ func TestCardsDayOne(t *testing.T) {
 // TestCardsWithTheLastRelease gives today's hook and profile to a board of a fleet that has not been upgraded yet,
 // and changes that fleet's settings from today's laptop.
 func TestCardsWithTheLastRelease(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	l, all := newReaderLaptop(t, 2)
 	l.CopyFile(laptopHome+"/old.deb", debPath(t, releasedVersion), 0o644)
 	l.types("agent init --boards 1 --no-passphrase; echo 'rollout: {healthy_for: 2s}' >>" + laptopsProfile)
@@ -122,7 +122,7 @@ func TestCardsWithTheLastRelease(t *testing.T) {
 
 // TestCardsBringBackARetiredBoard prepares the card of a board that has left. Only its cmdline.txt has the instance ID.
 func TestCardsBringBackARetiredBoard(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	l, all := newReaderLaptop(t, 2)
 	retired := all[1]
 	l.types("agent init --boards 1 --no-passphrase")

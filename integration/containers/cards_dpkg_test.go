@@ -4,11 +4,14 @@ import (
 	"context"
 	"os"
 	"testing"
+
+	"muster/internal/testtier"
 )
 
 // TestCardWaitsForDpkg holds each of dpkg's locks while the card's hook runs. Each release of dpkg has its own words
 // for that.
 func TestCardWaitsForDpkg(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	installed(t, suite(t)) // for the card folder
 	for _, s := range []Suite{bookworm, newest} {

@@ -21,7 +21,7 @@ exec /usr/bin/agent "$@"
 
 // TestCardsK3sFaults takes one board through the faults of a setup, in the order of its steps.
 func TestCardsK3sFaults(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	const (
 		noCgroup = "/etc/systemd/system/muster-setup.service.d/cgroup.conf"
 		config   = "/etc/rancher/k3s/config.yaml.d/muster.yaml"

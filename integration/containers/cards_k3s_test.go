@@ -52,7 +52,7 @@ func (o *cardOwner) prepareK3s(flags ...string) {
 
 // TestCardsK3s tests the configuration that k3s gets. The owner first forgets the host names, and follows the report.
 func TestCardsK3s(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newCardOwner(t, 3)
 	o.prepareK3s("--hostname ''")
 	flash := func(b *Board) {
@@ -128,7 +128,7 @@ func TestCardsK3s(t *testing.T) {
 const userDialog = "[Unit]\nBefore=cloud-final.service\n[Service]\nType=oneshot\nExecStart=sleep infinity\n"
 
 func TestCardsSetUpWithoutALogin(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newCardOwner(t, 1)
 	o.prepareK3s()
 	b := o.boards[0]

@@ -14,7 +14,7 @@ import (
 // TestCardsFromALaptop takes blank cards without any user through every maintenance task of the recipe, and writes SQL
 // after each.
 func TestCardsFromALaptop(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newCardOwner(t, 4)
 	// The first tutorial has left the default profile of another fleet.
 	o.types("agent init --no-passphrase", "cp .config/muster/profile.yaml first.yaml")

@@ -24,7 +24,7 @@ runcmd: [hostname >/root/name]
 
 // TestCardsNames follows the names of two cards with Debian's cloud-init, Avahi and sudo.
 func TestCardsNames(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	boards.Require(t, Needed())
 	unnamed := bytes.Replace(laptopProfile(t, debPath(t, firstVersion)), []byte("boards: 3"), []byte("boards: 2"), 1)
 	named := append([]byte("hostname: lab-{id}\n"), unnamed...)

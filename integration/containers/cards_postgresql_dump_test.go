@@ -23,7 +23,7 @@ const (
 // TestCardsPostgreSQLDump takes one card through true power cuts in its setup and after a dump, and restores the dump on
 // a blank card with stock psql.
 func TestCardsPostgreSQLDump(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	o := newCardOwner(t, 1)
 	_, db := o.preparePostgreSQL()

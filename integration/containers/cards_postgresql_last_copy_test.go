@@ -26,7 +26,7 @@ exec /usr/lib/postgresql/*/bin/pg_basebackup --checkpoint=fast "$@"
 // TestCardsPostgreSQLLastCopy starts with a new card, and two that have the user-data of 0.4.0 beside today's package.
 // Then it loses the primary twice while a replica is copying, and follows the recipe to get the rows back.
 func TestCardsPostgreSQLLastCopy(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newCardOwner(t, 3)
 	_, db := o.preparePostgreSQL()
 	for _, b := range o.boards {

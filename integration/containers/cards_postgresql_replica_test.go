@@ -23,7 +23,7 @@ touch /dev/shm/held; exec sleep infinity
 // TestCardsPostgreSQLStaleReplica keeps a board off until the others have removed the WAL that it needs: first a replica,
 // which also loses power while it copies the database, and then the primary.
 func TestCardsPostgreSQLStaleReplica(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newCardOwner(t, 3)
 	_, db := o.preparePostgreSQL()
 	for _, b := range o.boards {

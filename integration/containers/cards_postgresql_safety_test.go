@@ -26,7 +26,7 @@ done`
 // TestCardsPostgreSQLUpgrade upgrades a fleet that was made from the cards of 0.5.0, and then tries all that
 // lost rows or let an expelled board in.
 func TestCardsPostgreSQLUpgrade(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	oldPackage := debPath(t, oldestVersion)
 	o := newCardOwner(t, 4)
 	o.types("cp dist/card-*/muster.deb new.deb")

@@ -45,7 +45,7 @@ var failovers = flag.Int("failovers", 1, "how many failovers TestCardsPostgreSQL
 // TestCardsPostgreSQL takes four identical stock cards to a database, and through power cuts, new addresses, a
 // re-flashed primary and an expulsion.
 func TestCardsPostgreSQL(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newCardOwner(t, 4)
 	if typed := steps(o.recipe, cardsSetup); len(typed)+1 > 7 {
 		t.Errorf("with the flashing, the owner needs more than seven commands: %v", typed)

@@ -62,7 +62,7 @@ sleep 1000
 
 // TestCards takes three stock cards with Debian's cloud-init to one fleet. Each card has a history of its own.
 func TestCards(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	boards.Require(t, Needed())
 	next := debPath(t, secondVersion)
 	profile := laptopProfile(t, next)

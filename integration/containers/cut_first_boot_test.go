@@ -21,7 +21,7 @@ rm "$0"; sync "${0%/*}"; touch /run/held; sleep infinity
 `
 
 func TestCardsCutInTheFirstBoot(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	boards.Require(t, Needed())
 	profile := strings.Replace(string(laptopProfile(t, debPath(t, secondVersion))), "boards: 3", "boards: 1", 1)

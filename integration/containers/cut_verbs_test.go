@@ -127,6 +127,7 @@ const (
 
 // TestCutWithoutAPackage copies the program as "make install" does.
 func TestCutWithoutAPackage(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	cutAfterEach(t, boardWithCard(t, suite(t).bare()),
 		cutStep{script: "install /opt/agent /usr/local/bin/agent; " + joinLab + "; agent etcdctl put app/a 1",
@@ -204,7 +205,7 @@ func TestCutAfterEveryVerb(t *testing.T) {
 
 // dpkg does not sync a conffile, and later takes an empty one for the owner's edit.
 func TestCutInTheFirstPostinst(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	b := boardWithCard(t, suite(t).bare())
 	b.WriteFile("/usr/local/sbin/systemd-sysusers", []byte(holdPostinst), 0o755)
@@ -215,7 +216,7 @@ func TestCutInTheFirstPostinst(t *testing.T) {
 }
 
 func TestCutInAdoptAndEject(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	b := boardWithCard(t, installed(t, suite(t)))
 	runByHand(t, []*Board{b})
@@ -236,7 +237,7 @@ func TestCutInAdoptAndEject(t *testing.T) {
 
 // The board has a profile of its own, with which an agent would found a cluster beside the old server.
 func TestCutInTheCopyAndTheUndoOfAdopt(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	b := boardWithCard(t, installed(t, suite(t)))
 	runByHand(t, []*Board{b})

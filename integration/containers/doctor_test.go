@@ -153,6 +153,7 @@ var hintRuns = []hintRun{
 
 // TestHints runs the commands of hints that need root, systemd or dpkg.
 func TestHints(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	boards.Require(t, map[string]string{"dpkg-deb": "dpkg"})
 	f := New(t, 1, upgrading(t))
@@ -238,7 +239,7 @@ func followClockHint(t *testing.T, b *Board) {
 
 // TestHintForKeysOfEtcd2 follows the hint of a refused adoption with the etcd 3.4 of Debian 12.
 func TestHintForKeysOfEtcd2(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	f := New(t, 1, Image{over: debian{suite: bookworm, with: "etcd2", more: []string{"etcd-server", "etcd-client"}}})
 	b := f.Board(1)

@@ -4,11 +4,14 @@ import (
 	"context"
 	"fmt"
 	"testing"
+
+	"muster/internal/testtier"
 )
 
 // TestRestartErasesAnImportedSnapshot: an upgrade ends with a rolling restart, and that must be enough to erase the
 // snapshot that is still on the boot partition as restore.db.imported. The owner has removed its first copy.
 func TestRestartErasesAnImportedSnapshot(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	b := New(t, 1, installed(t, suite(t))).Board(1)
 	b.PowerOn()

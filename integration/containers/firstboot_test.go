@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"muster/integration/outside"
+	"muster/internal/testtier"
 
 	"gopkg.in/yaml.v3"
 )
@@ -63,6 +64,7 @@ func TestIndentedBlock(t *testing.T) {
 
 // TestDocumentedFirstBoot is the ways to a profile that others than the agent take, as the text has them.
 func TestDocumentedFirstBoot(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	image := installed(t, suite(t))
 	for _, way := range []struct {
@@ -140,6 +142,7 @@ cat /root/served.yaml >"$2"
 // TestRefusedProfileRemoved is a bad file on the boot partition of a board with a good profile: once the file has
 // gone, nothing is said of it any more.
 func TestRefusedProfileRemoved(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := New(t, 1, installed(t, suite(t)))
 	b := f.Board(1)
@@ -183,6 +186,7 @@ func mustHaveFailed(t *testing.T, b *Board, units ...string) {
 // TestReadOnlyBootPartition is a boot partition that the board cannot write: the profile is put in place, and each
 // boot tells that the secret still lies there.
 func TestReadOnlyBootPartition(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := New(t, 1, installed(t, suite(t)))
 	b := f.Board(1)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // lateDisk moves the state directory to a "nofail" mount. A container has no device units, so a service stands for the
@@ -52,6 +53,7 @@ func mustLackMount(t *testing.T, b *Board, cause, command string) {
 }
 
 func TestLateDisk(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f, b := loneBoardWithAKey(t)
 	must(t, b, "sh", "-c", lateDisk)
@@ -109,6 +111,7 @@ func TestLateDisk(t *testing.T) {
 }
 
 func TestStateDirectoryIsALink(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f, b := loneBoardWithAKey(t)
 	const link = "systemctl stop muster && mv /var/lib/muster /srv/disk && ln -s /srv/disk /var/lib/muster && ! systemctl start muster"
@@ -135,6 +138,7 @@ func TestStateDirectoryIsALink(t *testing.T) {
 
 // TestDocumentedMoveToAnSSD types the manual's commands. A container has no disks, so a bind mount stands for the SSD.
 func TestDocumentedMoveToAnSSD(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := New(t, 1, installed(t, suite(t)))
 	f.PowerOn()

@@ -23,7 +23,7 @@ import (
 // TestPostgreSQLFaults takes one fleet through faults that the database must outlive. Each step fails with
 // -postgresql-released, and -postgresql-steps selects some.
 func TestPostgreSQLFaults(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	s := newSite(t, 4, firstVersion)
 	s.healLimit = 5 * time.Minute
 	for _, step := range []struct {

@@ -76,7 +76,7 @@ func (s loadSite) dropEverything() {
 
 // TestPostgreSQLLoad interrupts loads in several ways, and repeats them as their hints say.
 func TestPostgreSQLLoad(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	s := newLoadSite(t, func(b *Board) {
 		if b.GiveCard(); b.Index == 1 {
 			b.GiveStick(1024)

@@ -102,7 +102,7 @@ func (s shop) dropTwice(command string, after int) string {
 // TestRebuildASite backs both stores up and loses all boards twice. The first rebuild is from the laptop's files over a
 // poor link, and the second from the USB stick.
 func TestRebuildASite(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	// The image has most of the setup's packages, because the boards are set up three times.
 	system := debian{suite: newest, with: "ssh-patroni", more: []string{"openssh-client", "openssh-server", "sudo", "patroni",
 		"python3-etcd", "python3-idna", "postgresql-common", "postgresql-client", "locales", "libllvm19"}}

@@ -119,7 +119,7 @@ func TestPostgreSQLSoak(t *testing.T) {
 
 // TestPostgreSQLSoakCanFail plants a fault for each of the soak's checks.
 func TestPostgreSQLSoakCanFail(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	s := newSite(t, 3, firstVersion)
 	mustFind := func(want error) {
 		t.Helper()

@@ -15,7 +15,7 @@ import (
 
 // TestSwitchAllOff follows the manual while a client writes. The baseline is agents that are not told of the power-off.
 func TestSwitchAllOff(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	f := New(t, 4, installed(t, suite(t)))
 	all := f.Boards()

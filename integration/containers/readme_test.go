@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/internal/testtier"
 )
 
 const (
@@ -131,6 +133,7 @@ func installCommands(t *testing.T, heading string) []command {
 
 // TestInstallOnBoards types the manual's commands on a laptop, and then repeats the installation.
 func TestInstallOnBoards(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	list := installCommands(t, installSection)
 	if len(list) != 3 {
@@ -152,6 +155,7 @@ func TestInstallOnBoards(t *testing.T) {
 // TestInstallByHand does on four boards what the manual says, and nothing else but to carry files: the package to every
 // board, and to every board what was made on one of them.
 func TestInstallByHand(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	list := installCommands(t, byHandSection)
 	if !slices.ContainsFunc(list, func(o command) bool { return strings.Contains(o.command, "apt install ./muster_") }) {

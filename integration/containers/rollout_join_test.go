@@ -46,7 +46,7 @@ const (
 
 // TestRolloutJoinFixedKeys follows the hint that `agent profile apply` gives for the keys that no edition changes.
 func TestRolloutJoinFixedKeys(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	for _, c := range []struct{ name, founded, edit, peer string }{
 		{"TLS off", "", withoutTLS, "http://%s:2380"},
 		{"TLS on", "etcd: {tls: false}", "/tls: false/d", "https://%s:2380"},
@@ -88,7 +88,7 @@ func enableAuthByHand(t *testing.T, withoutTLS *Board) {
 
 // TestRolloutJoinWithoutTLSByMistake turns TLS off board by board, enables access control without it, and turns TLS on again.
 func TestRolloutJoinWithoutTLSByMistake(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	all := rebootFleet(t, 5, 3, "").Boards()
 	before := awaitPlaces(t, "founded", 3, all...)

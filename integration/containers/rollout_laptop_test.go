@@ -12,7 +12,7 @@ import (
 // TestRolloutFromALaptopNeedsFromOnlyOnce deletes each package after its upgrade, so that the next upgrade can only use
 // the copy that the laptop has kept. The last package is broken, and the board must roll back to that copy.
 func TestRolloutFromALaptopNeedsFromOnlyOnce(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	boards.Require(t, Needed())
 	t.Parallel()
 	f := New(t, 2, installed(t, suite(t)))

@@ -105,7 +105,7 @@ func passOnAll(t *testing.T, on []*Board, version string) {
 
 // Each fault lasts until the probation is over. Then no board goes back by itself, and the owner still can.
 func TestRolloutProbationEnds(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	f := gatedFleet(t, 1, "rollout: {healthy_for: 1s, probation: 150s}", firstVersion, cueBugVersion)
 	all := f.Boards()

@@ -157,7 +157,7 @@ func lockPeriodOf(t *testing.T, b *Board) (began, back string) {
 
 // TestRolloutRebootAll is "agent reboot" on all boards at once, as Ansible runs it.
 func TestRolloutRebootAll(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	testtier.Timed(t)
 	f := rebootFleet(t, 6, 3, "")
 	all := f.Boards()
@@ -289,7 +289,7 @@ func TestRolloutRebootFails(t *testing.T) {
 
 // TestRolloutRebootTimer lets the timer fire every two seconds, without and with the profile's leave.
 func TestRolloutRebootTimer(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	b := rebootFleet(t, 1, 1, "").Board(1)
 	must(t, b, "systemctl", "is-active", "muster-reboot.timer")
 	b.WriteFile("/run/systemd/system/muster-reboot.timer.d/test.conf", []byte("[Timer]\nOnCalendar=*:*:0/2\n"), 0o644)
@@ -354,7 +354,7 @@ func startDpkg(t *testing.T, b *Board) (finish func()) {
 
 // TestRolloutRebootUnattended: both units wait for dpkg, and a signed reboot that systemd refuses stays open.
 func TestRolloutRebootUnattended(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newOwner(t)
 	b := rebootFleet(t, 1, 1, o.keys+"\nreboot: {when: required}").Board(1)
 	says := func(command, words string) {

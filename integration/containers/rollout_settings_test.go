@@ -72,7 +72,7 @@ func TestRolloutSettings(t *testing.T) {
 // TestRolloutSettingsGoBack has a setting that cuts a board's clients off, and then a harmless one with which the
 // board loses its network and its power. It tries that one again.
 func TestRolloutSettingsGoBack(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	testtier.Timed(t)
 	f := rebootFleet(t, 4, 3, "")
 	all := f.Boards()

@@ -129,7 +129,7 @@ func installs(t *testing.T, b *Board, version string) int {
 }
 
 func TestRolloutSignedUpgrade(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	testtier.Timed(t)
 	o := newOwner(t)
 	f := signedFleet(t, o, *rolloutBoards)
@@ -166,7 +166,7 @@ func TestRolloutSignedUpgrade(t *testing.T) {
 
 // TestRolloutSignedCutAtEachStep has one board, so that no other can tell it what its card has lost.
 func TestRolloutSignedCutAtEachStep(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newOwner(t)
 	t.Parallel()
 	debPath(t, cueBugVersion)
@@ -230,6 +230,7 @@ func TestRolloutSignedCutAtEachStep(t *testing.T) {
 }
 
 func TestRolloutSignedReboot(t *testing.T) {
+	testtier.Long(t)
 	o := newOwner(t)
 	f := signedFleet(t, o, *rolloutBoards)
 	all := f.Boards()
@@ -259,7 +260,7 @@ func TestRolloutSignedReboot(t *testing.T) {
 }
 
 func TestRolloutSignedBadPackage(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newOwner(t)
 	f := signedFleet(t, o, 4)
 	all := f.Boards()

@@ -200,7 +200,7 @@ func TestRolloutUpgradeAll(t *testing.T) {
 
 // TestRolloutUpgradeKeepsTheHold: dpkg ends a hold with every installation.
 func TestRolloutUpgradeKeepsTheHold(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	f := upgradeFleet(t, 0, firstVersion, secondVersion, thirdVersion, failsVersion)
 	b := f.Board(1)
@@ -227,7 +227,7 @@ func TestRolloutUpgradeKeepsTheHold(t *testing.T) {
 
 // TestRolloutUpgradeGoesBack offers broken packages to several boards at once.
 func TestRolloutUpgradeGoesBack(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	testtier.Timed(t)
 	t.Parallel()
 	f := upgradeFleet(t, 1, firstVersion, crashesVersion, cutOffVersion)
@@ -327,7 +327,7 @@ func cutUpgrades(t *testing.T, cuts ...upgradeCut) *Board {
 }
 
 func TestRolloutUpgradeCutAroundDpkg(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	cutUpgrades(t,
 		upgradeCut{"before the note", secondVersion, "systemd-run flock " + upgradeDir + "/guard.lock sleep infinity",
@@ -339,7 +339,7 @@ func TestRolloutUpgradeCutAroundDpkg(t *testing.T) {
 }
 
 func TestRolloutUpgradeCutAroundTheGate(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	const checked = "agent rollout | grep 'is not healthy yet'"
 	b := cutUpgrades(t,
@@ -358,7 +358,7 @@ func TestRolloutUpgradeCutAroundTheGate(t *testing.T) {
 
 // TestRolloutUpgradeRefuses meets each refusal and follows its hint, and then upgrades while apt is at work.
 func TestRolloutUpgradeRefuses(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	f := upgradeFleet(t, 0, firstVersion)
 	b := f.Board(1)
@@ -414,7 +414,7 @@ func busyDeb(t *testing.T, b *Board) string {
 // TestRolloutUpgradeOfEtcd goes from an etcd that calls itself 3.6 to this one. The last member fails the gate after
 // etcd has converted the data, and a standby comes late.
 func TestRolloutUpgradeOfEtcd(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	f := upgradeFleet(t, 1, oldEtcdVersion, secondVersion, failsVersion)
 	all := f.Boards()

@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"muster/integration/boards"
+	"muster/internal/testtier"
 )
 
 // TestDisabled is an owner who disabled the service: an upgrade leaves it at that.
 func TestDisabled(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := New(t, 1, installed(t, suite(t)))
 	b := f.Board(1)
@@ -31,6 +33,7 @@ func TestDisabled(t *testing.T) {
 // TestProgramWaitsForTheCluster is a program that needs the cluster, on a board that has none yet: it waits, and the
 // boot does not.
 func TestProgramWaitsForTheCluster(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	b := New(t, 1, installed(t, suite(t))).Board(1)
 	b.WriteFile("/etc/systemd/system/program.service", []byte(`[Unit]
@@ -68,6 +71,7 @@ WantedBy=multi-user.target
 
 // TestFromArchive is a board without the package: the program alone, which makes itself the service.
 func TestFromArchive(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	program := filepath.Join(installed(t, suite(t)).layer, "usr/bin/agent")
 	for _, s := range slices.Compact([]Suite{suite(t), newest}) {
@@ -127,6 +131,7 @@ func TestPackageAgainstArchive(t *testing.T) {
 // TestChroot installs the package as an image builder does, where no systemd runs and /proc is empty: the service is
 // enabled, not started, and comes up with the first boot.
 func TestChroot(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	boards.Require(t, Needed())
 	image := suite(t).bare()

@@ -17,7 +17,7 @@ const (
 
 // TestInstallOverSSH follows a fleet from day one to its first upgrade. Each part continues where the last one ended.
 func TestInstallOverSSH(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	newPackage := debPath(t, secondVersion)
 	o := newSSHOwner(t, 4)

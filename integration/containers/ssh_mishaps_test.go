@@ -11,7 +11,7 @@ import (
 // TestInstallOverSSH_Mishaps gives the boards the package of 0.5.0. The laptop cannot reach their gossip
 // port, so all that it learns about the fleet comes through ssh.
 func TestInstallOverSSH_Mishaps(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	released := debPath(t, oldestVersion)
 	o := newSSHOwner(t, 2)

@@ -13,7 +13,7 @@ import (
 
 // TestInstallPostgreSQLOverSSH follows the recipe on running boards, which have neither cloud-init nor Python.
 func TestInstallPostgreSQLOverSSH(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	text, err := os.ReadFile(filepath.Join(recipesDir, cardsRecipe))
 	if err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 // reaches only the first board's ssh, and the test touches a board only to crash it and to check results. The scenarios
 // TestLaptop_Via… have the commands that need no systemd.
 func TestFleetAtAnotherSite(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	newPackage := debPath(t, secondVersion)
 	o := newSSHOwner(t, 4)

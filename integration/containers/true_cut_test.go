@@ -1,9 +1,14 @@
 package containers
 
-import "testing"
+import (
+	"testing"
+
+	"muster/internal/testtier"
+)
 
 // The control of all true power cuts in containers.
 func TestCardLosesWhatWasNotSynced(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	b := New(t, 1, suite(t).bare()).Board(1)
 	b.GiveCard()

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"muster/integration/boards"
+	"muster/internal/testtier"
 )
 
 const (
@@ -33,6 +34,7 @@ func upgrading(t *testing.T) Image {
 // version, unattended-upgrades installs it, and the agent, which is only asked, restarts. (That voters do so one at a
 // time is TestFleet's.)
 func TestUnattendedUpgrade(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	boards.Require(t, Needed())
 	boards.Require(t, map[string]string{"dpkg-deb": "dpkg", "apt-ftparchive": "apt-utils", "gpg": "gpg",

@@ -1,7 +1,7 @@
 // Package testtier lets a scenario declare that it is slow or measures time, so that the commit check can stay short. A
 // scenario that calls nothing here runs for every commit. docs/dev/testing.md describes the checks.
 //
-// tools/testreport finds the calls of Long and Timed in the source, so make them in the test function itself.
+// tools/testreport finds the calls of Long, Extended and Timed in the source, so make them in the test function itself.
 package testtier
 
 import (
@@ -13,6 +13,8 @@ import (
 const (
 	// LongEnv turns on the scenarios that only the release check runs.
 	LongEnv = "MUSTER_LONG"
+	// ExtendedEnv makes tools/testreport run the extended scenarios instead of all others.
+	ExtendedEnv = "MUSTER_EXTENDED"
 	// SpeedEnv turns on the limits on gaps and speed. Set it only while the machine does nothing else.
 	SpeedEnv = "MUSTER_SPEED"
 )
@@ -22,6 +24,15 @@ func Long(t testing.TB) {
 	t.Helper()
 	if !IsLong() {
 		t.Skipf("only the release check runs it; %s=1 turns it on", LongEnv)
+	}
+}
+
+// Extended leaves a scenario to `make extended`, because the release check has no time for it. Whoever asks for it by
+// name can run it like a long one.
+func Extended(t testing.TB) {
+	t.Helper()
+	if !IsLong() {
+		t.Skipf("only `make extended` runs it; %s=1 turns it on", LongEnv)
 	}
 }
 

@@ -77,8 +77,8 @@ func sampleCheckout(t *testing.T) (write func(name, text string)) {
 	t.Setenv("GOCACHE", strings.TrimSpace(string(buildCache)))
 	t.Setenv("PATH", os.Getenv("PATH")) // to have it restored
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	for _, name := range []string{testtier.LongEnv, testtier.SpeedEnv, testbuild.SourcesEnv, testbuild.AgentEnv,
-		testbuild.BeforeEnv} {
+	for _, name := range []string{testtier.LongEnv, testtier.ExtendedEnv, testtier.SpeedEnv, testbuild.SourcesEnv,
+		testbuild.AgentEnv, testbuild.BeforeEnv} {
 		t.Setenv(name, "")
 	}
 	write = func(name, text string) {

@@ -5,16 +5,35 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"muster/internal/testtier"
 )
 
 // scenario is a top-level test.
 type scenario struct {
 	dir, name string
-	// long and timed say whether it calls testtier.Long unconditionally, and testtier.Timed at all.
-	long, timed bool
+	// long and extended say whether it calls testtier.Long or testtier.Extended unconditionally.
+	long, extended bool
+	// timed says whether it calls testtier.Timed at all.
+	timed bool
+}
+
+// due reports whether the scenario belongs to the tier that the environment selects. If the caller has named some
+// scenarios, the extended ones among them count as long.
+func (s scenario) due(named bool) bool {
+	switch {
+	case testtier.Measuring() && !s.timed:
+		return false
+	case os.Getenv(testtier.ExtendedEnv) != "":
+		return s.extended
+	case s.extended:
+		return named && testtier.IsLong()
+	}
+	return !s.long || testtier.IsLong()
 }
 
 func (s scenario) String() string { return filepath.Base(s.dir) + " " + s.name }
@@ -46,7 +65,7 @@ func findScenarios(dirs []string) ([]scenario, error) {
 				timed := calls(declaration, "Timed")
 				switch {
 				case isFunc && f.Recv == nil && strings.HasPrefix(f.Name.Name, "Test") && f.Name.Name != "TestMain":
-					found = append(found, scenario{dir, f.Name.Name, slices.ContainsFunc(f.Body.List, isLong), timed})
+					found = append(found, scenario{dir, f.Name.Name, declares(f, "Long"), declares(f, "Extended"), timed})
 				case timed:
 					return nil, fmt.Errorf("%s: call testtier.Timed in the test function, or make speed cannot find it", name)
 				}
@@ -56,13 +75,16 @@ func findScenarios(dirs []string) ([]scenario, error) {
 	return found, nil
 }
 
-func isLong(statement ast.Stmt) bool {
-	plain, ok := statement.(*ast.ExprStmt)
-	if !ok {
-		return false
-	}
-	call, ok := plain.X.(*ast.CallExpr)
-	return ok && names(call.Fun, "Long")
+// declares reports whether a test calls a function of package testtier unconditionally.
+func declares(test *ast.FuncDecl, function string) bool {
+	return slices.ContainsFunc(test.Body.List, func(statement ast.Stmt) bool {
+		plain, ok := statement.(*ast.ExprStmt)
+		if !ok {
+			return false
+		}
+		call, ok := plain.X.(*ast.CallExpr)
+		return ok && names(call.Fun, function)
+	})
 }
 
 // calls reports whether a function of package testtier is used anywhere below the node.

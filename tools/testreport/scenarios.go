@@ -22,6 +22,9 @@ import (
 // binaries is where the test programs are kept. go test links none that it finds there up to date.
 const binaries = "bin/test/"
 
+// everyScenario is the pattern with which the checks ask for a whole tier.
+const everyScenario = "."
+
 // outcome is what became of a scenario.
 type outcome struct {
 	scenario
@@ -39,7 +42,7 @@ func runScenarios(ctx context.Context, pattern string, dirs []string, out io.Wri
 		return err
 	}
 	all = slices.DeleteFunc(all, func(s scenario) bool {
-		return !wanted.MatchString(s.name) || s.long && !testtier.IsLong() || !s.timed && testtier.Measuring()
+		return !wanted.MatchString(s.name) || !s.due(pattern != everyScenario)
 	})
 	if err := compile(all); err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 // TestAddress_BeaconsBesideTemporaryAddresses has boards with IPv6 alone and privacy extensions, and no seeds. They must
 // find each other at first, and again when the provider changes the prefix.
 func TestAddress_BeaconsBesideTemporaryAddresses(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	at := func(prefix string, b *boards.Board) string { return fmt.Sprintf("%s::%d", prefix, b.Index) }
 	announce := func(prefix string) {
@@ -51,6 +52,7 @@ func TestAddress_BeaconsBesideTemporaryAddresses(t *testing.T) {
 
 // TestAddress_BeaconsOnTheSecondInterface selects Wi-Fi, while the kernel prefers the cable in the same subnet.
 func TestAddress_BeaconsOnTheSecondInterface(t *testing.T) {
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	for _, b := range f.Boards() {
 		b.AddInterface("wlan0", fleet.Prefix(fmt.Sprintf("10.77.9.%d/16", b.Index)), 600)
@@ -63,7 +65,7 @@ func TestAddress_BeaconsOnTheSecondInterface(t *testing.T) {
 // TestAddress_FleetLeftIPv6Meanwhile has a fleet meet by IPv6 while there is no DHCP server. One voter is off when the
 // leases come. It returns at an IPv6 address that the others do not know, and gets its lease only after its boot.
 func TestAddress_FleetLeftIPv6Meanwhile(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	lease := func(b *boards.Board) {
 		b.IP("addr add "+b.Address()+"/16 dev eth0", "route add default via "+boards.Switch)

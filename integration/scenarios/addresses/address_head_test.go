@@ -32,6 +32,7 @@ func foundWithHead(f *fleet.Fleet, p fleet.Profile) (head *boards.Board) {
 }
 
 func TestAddress_HeadBoard(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	head := foundWithHead(f, fleet.Profile{})
 	f.Throughout("it stays, although the others reach its Wi-Fi address", 5*time.Second, f.Pick(1),

@@ -139,7 +139,7 @@ func TestAddress_FloatingOneInIPv6(t *testing.T) {
 
 // TestAddress_FromSLAACToDHCPv6 has the router end the boards' addresses in its subnet, and lease host prefixes instead.
 func TestAddress_FromSLAACToDHCPv6(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	for i, b := range f.Boards() {
 		b.SetAddress6(fleet.Prefix(fmt.Sprintf("fd77::%x/64", 11+i)))

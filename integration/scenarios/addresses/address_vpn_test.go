@@ -53,6 +53,7 @@ func awaitPassedOver(f *fleet.Fleet, logged []int, on ...*boards.Board) {
 
 // TestAddress_VPN has two standbys and the default times. The VPN outlasts a power cut of all boards.
 func TestAddress_VPN(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 5)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3, AutoTiming: true})
 	w, logged := f.Write(c.Voters...), f.Logged()
@@ -76,7 +77,7 @@ func TestAddress_VPN(t *testing.T) {
 // TestAddress_VPNBeforeTheLease boots all boards with a tunnel and no lease, and once more while they are in their
 // tunnels.
 func TestAddress_VPNBeforeTheLease(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	m := newMover(t)
 	m.switchOff()
 	startVPN(m.Boards()...)
@@ -106,6 +107,7 @@ func TestAddress_VPNBeforeTheLease(t *testing.T) {
 
 // TestAddress_WiFiBesideAVPN pulls a cable, and puts it into a dead switch before the right one.
 func TestAddress_WiFiBesideAVPN(t *testing.T) {
+	testtier.Extended(t)
 	m := newMover(t)
 	b := m.Followers[0]
 	only := []*boards.Board{b}
@@ -130,7 +132,7 @@ func TestAddress_WiFiBesideAVPN(t *testing.T) {
 
 // TestAddress_LostBesideIPv6 ends the lease of one board, and then of all. They meet by IPv6, and return to IPv4.
 func TestAddress_LostBesideIPv6(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	m := newMover(t)
 	for _, b := range m.Boards() {
 		b.IP("route add default via fd77::1")
@@ -208,6 +210,7 @@ func TestAddress_OwnersChoiceBesideAVPN(t *testing.T) {
 
 // TestAddress_CableBesideAFirewall: a standby's firewall drops UDP, so it gossips by TCP and answers no question.
 func TestAddress_CableBesideAFirewall(t *testing.T) {
+	testtier.Extended(t)
 	m := newMover(t)
 	b := m.Followers[0]
 	only := []*boards.Board{b}

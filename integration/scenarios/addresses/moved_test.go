@@ -84,6 +84,7 @@ func TestMoved_Leader(t *testing.T) {
 
 // TestMoved_InALargeFleet has so many boards that they vouch for each other, and for the address that a board has left.
 func TestMoved_InALargeFleet(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, fleet.Large)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: fleet.Large, Voters: 3})
 	b, before := c.Followers[0], f.Members(c.Leader)
@@ -182,6 +183,7 @@ func TestMoved_FlapForAMinute(t *testing.T) {
 
 // TestMoved_DHCP takes the address from a board and gives it another one, as a server does that refuses a renewal.
 func TestMoved_DHCP(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	d := f.ServeDHCP()
 	for i, b := range f.Boards() {
@@ -204,6 +206,7 @@ func TestMoved_DHCP(t *testing.T) {
 }
 
 func TestMoved_IPv6(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "six", Boards: 3, Voters: 3, Seeds: []string{`"fd77::b"`},
 		CIDR: "fd77::/64"})
@@ -235,7 +238,7 @@ func TestMoved_IPv6(t *testing.T) {
 // TestMoved_UnderOpenConnections moves a standby, whose clients reach their member over the network, and a voter, whose
 // clients use its own member. A client that went away meanwhile must not keep the agent from ending.
 func TestMoved_UnderOpenConnections(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	limits := testtier.Timed(t)
 	m := newMover(t)
 	for i, b := range []*boards.Board{m.Standbys[0], m.Followers[0]} {

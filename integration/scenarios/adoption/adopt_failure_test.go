@@ -68,7 +68,7 @@ func (h *handMade) beginAdvice(b *boards.Board) typed {
 // TestAdopt_FailsOnOneBoard: the other two go on. The old server can neither be started by its script nor by --undo,
 // and the printed command brings the third member in.
 func TestAdopt_FailsOnOneBoard(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	for version, victim := range map[string]int{"3.4": 0, "3.5.2": 1} { // the leader, a follower
 		t.Run(version, func(t *testing.T) {
@@ -93,7 +93,7 @@ func TestAdopt_FailsOnOneBoard(t *testing.T) {
 // TestAdopt_FailsOnTwoBoards: --undo brings the old cluster back, also on the board whose agent has run. It can be
 // adopted later, into another fleet.
 func TestAdopt_FailsOnTwoBoards(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	h := newHandMade(t, "3.5.35").withSmallDisks().found("")
 	w := writeByHand(h.Fleet, h.all)
 	order := h.leaderFirst()
@@ -122,7 +122,7 @@ func TestAdopt_FailsOnTwoBoards(t *testing.T) {
 
 // TestAdopt_DataBeyondRepair: the log of one member is destroyed after the checks. The printed commands replace it.
 func TestAdopt_DataBeyondRepair(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	h := newHandMade(t, "3.5.35").found("")
 	w := writeByHand(h.Fleet, h.all)
 	b := h.all[0]
@@ -151,7 +151,7 @@ func TestAdopt_DataBeyondRepair(t *testing.T) {
 // TestAdopt_OldServerStartsAgain: one board fails before it has kept its server from starting, and reboots. That
 // server's requests must not harm the two adopted members.
 func TestAdopt_OldServerStartsAgain(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	for _, version := range []string{"3.4", "3.5.35"} {
 		t.Run(version, func(t *testing.T) {
@@ -213,7 +213,7 @@ func TestAdopt_PowerCutWhileWaiting(t *testing.T) {
 // TestAdopt_PowerCutOnAllBoards cuts the power of all boards when one of them has reached a step. At the next boot
 // cron starts what it can. Each board then either goes on by itself or prints the command.
 func TestAdopt_PowerCutOnAllBoards(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	for step, path := range map[string]string{
 		"the fence": home + "/data.etcd/member.before-muster/wal",
@@ -246,7 +246,7 @@ func handedOver(b *boards.Board) bool {
 
 // TestAdopt_OneByOneFailsOnOneBoard: with etcd 3.6 the next board must not go down while one member is missing.
 func TestAdopt_OneByOneFailsOnOneBoard(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	h := newHandMade(t, "3.6.16").found("")
 	w := writeByHand(h.Fleet, h.all)
 	order := h.leaderFirst()

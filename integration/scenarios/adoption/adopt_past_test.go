@@ -15,7 +15,7 @@ import (
 // learner that the server rejected, and one that was removed. With few entries between snapshots the member list comes
 // from a snapshot file, otherwise from the log alone.
 func TestAdopt_GrownByLearners(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	for name, flags := range map[string]string{"log": "", "snapshot file": "--snapshot-count 7"} {
 		t.Run(name, func(t *testing.T) {
@@ -47,7 +47,7 @@ func TestAdopt_GrownByLearners(t *testing.T) {
 // TestAdopt_RestoredFromASnapshot: etcdctl 3.4 leaves the members of the former cluster in the database. etcd 3.4 also
 // moves its database's index only with a write, so the v2 requests of the last starts lie beyond it.
 func TestAdopt_RestoredFromASnapshot(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	etcdctl := stockProgram(t, "etcdctl-3.4")
 	h := newHandMade(t, "3.4").found("")
 	h.ctl(h.all[0], "put", "early", "1")
@@ -89,7 +89,7 @@ func (h *handMade) restartOldServer(b *boards.Board) {
 // TestAdopt_NeverWritten: the database of such a cluster with etcd 3.4 has no index at all. One member keeps its log
 // elsewhere, and one has its data directory on a mount point.
 func TestAdopt_NeverWritten(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	h := newHandMade(t, "3.4")
 	h.all[1].PowerOn()
 	h.Must(h.all[1], "sh", "-c", "cd "+home+" && mkdir -m 700 disk data.etcd && mount --bind disk data.etcd")
@@ -103,7 +103,7 @@ func TestAdopt_NeverWritten(t *testing.T) {
 
 // TestAdopt_StoppedMembers: all servers were killed under load, and each board is adopted by its data directory.
 func TestAdopt_StoppedMembers(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	h := newHandMade(t, "3.5.35").found("")
 	w := writeByHand(h.Fleet, h.all)
 	for _, b := range h.all {
@@ -121,7 +121,7 @@ func TestAdopt_StoppedMembers(t *testing.T) {
 // TestAdopt_ConfigurationFileOf34: the built-in etcd rejects "logger: capnslog". The server does not listen on
 // 127.0.0.1, and the guide's snapshot works all the same.
 func TestAdopt_ConfigurationFileOf34(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	h := newHandMade(t, "3.4")
 	h.all, h.profile.Boards, h.profile.Voters = h.all[:1], 1, 1
 	b := h.all[0]
@@ -149,7 +149,7 @@ func TestAdopt_ConfigurationFileOf34(t *testing.T) {
 // TestAdopt_CardsFromOneImage: the agent ran once on the card that the others were copied from. The adopted data is
 // each board's own all the same, and must not count as a clone's.
 func TestAdopt_CardsFromOneImage(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	h := newHandMade(t, "3.5.35")
 	first := h.all[0]
 	first.Start("run")

@@ -80,7 +80,7 @@ func (p private) works() {
 // TestAdopt_PrivateTakesTLS: a server with etcd's defaults listens on localhost alone. With the hint's `tls: true` it
 // comes onto the network for those who have a certificate, and a second board can join.
 func TestAdopt_PrivateTakesTLS(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	p := newPrivate(t).start("exec ./etcd --name pi")
 	p.profile.Boards = 2
 	p.b.WriteFile(fleet.ProfilePath, p.profile.YAML(), 0o600)
@@ -105,7 +105,7 @@ func TestAdopt_PrivateTakesTLS(t *testing.T) {
 // TestAdopt_PrivateStaysOnLoopback: with the hint's `cidr` the clients go on as they are, also after a boot. Later the
 // owner opens the member with TLS.
 func TestAdopt_PrivateStaysOnLoopback(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	p := newPrivate(t).start("ETCD_LISTEN_METRICS_URLS=http://0.0.0.0:2381 exec ./etcd")
 	said := p.follow(p.begin(p.b, checkCommand).ends(5), "cidr", "")
 	if !strings.Contains(said, "monitoring tools will no longer be able to connect to http://0.0.0.0:2381. ") ||
@@ -157,7 +157,7 @@ func TestAdopt_PrivateNetwork(t *testing.T) {
 // TestAdopt_PrivateDespiteItsFile: the configuration file was opened after the server had read it. Once the server is
 // stopped, its data tells that it was private.
 func TestAdopt_PrivateDespiteItsFile(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	p := newPrivate(t)
 	const file = "data-dir: data.etcd\nadvertise-client-urls: http://localhost:2379\n"
 	p.b.WriteFile(home+"/etcd.yaml", []byte(file), 0o644)

@@ -15,7 +15,7 @@ const checkCommand = "agent adopt --check --profile " + fleet.ProfilePath
 // TestAdopt_LimitsOfTheProfile: --check refuses each limit that the cluster's clients would hit, and what it says to
 // write into the profile keeps them working.
 func TestAdopt_LimitsOfTheProfile(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	h := newHandMade(t, "3.5.35").found("--max-request-bytes 3000000 --max-txn-ops 300")
 	b := h.all[0]
 	large := func(etcdctl, key string) {
@@ -51,7 +51,7 @@ func TestAdopt_LimitsOfTheProfile(t *testing.T) {
 // TestAdopt_Authentication: every version is refused, and the hint leads to a cluster with the same keys and users,
 // which nobody can read without a login at any step.
 func TestAdopt_Authentication(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	const patient = " --dial-timeout 30s --command-timeout 30s" // etcd hashes passwords slowly on purpose
 	for _, version := range []string{"3.4", "3.5.35", "3.6.16"} {

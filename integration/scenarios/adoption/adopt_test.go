@@ -110,7 +110,7 @@ func TestAdopt_OneAfterTheOther(t *testing.T) {
 // TestAdopt_FromEveryVersion takes over clusters of older servers while a client writes: from 3.6.11 on one board
 // after the other, before that on all boards at the same time. Then the boards change to https, one after the other.
 func TestAdopt_FromEveryVersion(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	dir := testbuild.Stock(t)
 	programs, err := filepath.Glob(filepath.Join(dir, "etcd-*"))
 	if err != nil || len(programs) == 0 {

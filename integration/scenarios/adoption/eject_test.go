@@ -19,7 +19,10 @@ import (
 
 // TestEject_KeepsSafeguards hands a member of a TLS fleet to a stock etcd, in a directory whose name a shell would run.
 // A revoked certificate stays refused there. Then the owner follows the printed way back.
-func TestEject_KeepsSafeguards(t *testing.T) { ejectAndReturn(t, false) }
+func TestEject_KeepsSafeguards(t *testing.T) {
+	testtier.Long(t)
+	ejectAndReturn(t, false)
+}
 
 // TestEject_BackAfterItWasStopped comes back from a stock etcd that has ended.
 func TestEject_BackAfterItWasStopped(t *testing.T) {
@@ -89,6 +92,7 @@ func ejectAndReturn(t *testing.T, stopped bool) {
 
 // TestEject_BackUnderAnEdition follows the printed way back where the fleet's limits exceed the profile file's.
 func TestEject_BackUnderAnEdition(t *testing.T) {
+	testtier.Extended(t)
 	r := rollout.New(t, 1, func(p *fleet.Profile) { p.Voters = 1 })
 	if err := fleet.Build("etcd", "go.etcd.io/etcd/server/v3"); err != nil {
 		t.Fatal(err)

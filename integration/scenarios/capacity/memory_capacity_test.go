@@ -19,7 +19,7 @@ import (
 
 // TestMemory_WarnsFirst fills a fleet with one small voter, and ends each warning from the standby.
 func TestMemory_WarnsFirst(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4).Within(2 * time.Minute)
 	small, standby := f.Board(1), f.Board(4)
 	small.LimitMemory(256 << 20)
@@ -80,7 +80,7 @@ func TestMemory_WarnsFirst(t *testing.T) {
 
 // TestMemory_DeleteInPieces deletes three times the documented keys, and loses the leader meanwhile.
 func TestMemory_DeleteInPieces(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	const keys = 600_000
 	f := fleet.New(t, 4).Within(5 * time.Minute)
 	_, c := foundLimited(f, fleet.SmallBoard)

@@ -19,7 +19,7 @@ import (
 // TestMemory_KilledAtEachStart has a deletion in the log that no voter can apply, as an older release leaves it. Here
 // the members accept it because they have started with far more memory.
 func TestMemory_KilledAtEachStart(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	const memory, keys = 256 << 20, 350_000
 	down := func(t *testing.T) (*fleet.Fleet, fleet.Roles) {
 		f := fleet.New(t, 4).Within(3 * time.Minute)

@@ -194,6 +194,7 @@ func TestMemory_CallsAtALaggingMember(t *testing.T) {
 // A client asks a member to delete keys with long names, which that member is about to receive with a whole database. The
 // names fill the index almost to its limit.
 func TestMemory_DeletionAfterAReceivedDatabase(t *testing.T) {
+	testtier.Long(t)
 	r := newSmallFleet(t, 3, 256<<20)
 	late := r.roles.Followers[0]
 	client := r.ClientOf(late)

@@ -61,7 +61,7 @@ func rewrite(f *fleet.Fleet, client *clientv3.Client, puts int) {
 // TestMemory_LargeValueRewritten: a small database with far more bytes in its log than the boards have memory. Later
 // one follower is behind a slow link, so that the leader queues messages for it, and then catches up by a snapshot.
 func TestMemory_LargeValueRewritten(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	_, c := foundLimited(f, fleet.SmallBoard)
 	client := f.ClientOf(c.Leader)

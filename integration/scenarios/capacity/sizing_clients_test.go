@@ -29,6 +29,7 @@ import (
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/fill"
 	"muster/integration/workload"
+	"muster/internal/testtier"
 )
 
 var mixFor = flag.Duration("mix", 10*time.Minute, "how long all greedy clients run together")
@@ -149,6 +150,7 @@ func TestSizingGrowth(t *testing.T) {
 
 // TestMemory_StreamsAndWatches is the short form of TestSizingGreedyClients.
 func TestMemory_StreamsAndWatches(t *testing.T) {
+	testtier.Long(t)
 	s := newSiege(t)
 	s.store("/mixed/a", mixedSmall, 10)
 	s.store("/mixed/b", mixedLarge, fill.LargeValue)

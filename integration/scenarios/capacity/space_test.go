@@ -121,7 +121,7 @@ func TestSpaceFull_LiveData(t *testing.T) {
 // TestSpaceFull_ByOrder leaves the work to the owner, who follows the hint. The alarm of a member that was removed long
 // ago goes with the others.
 func TestSpaceFull_ByOrder(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	p := fill.SmallQuota(3, 3)
 	p.SpaceByOrder = true

@@ -73,14 +73,14 @@ func TestSpaceTight_GreedyWriters(t *testing.T) {
 
 // TestSpaceTight_GreedyWritersOnSlowCards is a scenario of its own, so that `make speed` runs nothing beside it.
 func TestSpaceTight_GreedyWritersOnSlowCards(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	greedyWriters{boards: 3, voters: 3, card: 3_000_000, quotas: 2}.run(t, leaseAmongLargeValues(testtier.Timed(t)))
 }
 
 // TestSpaceTight_AmongLargeValues: each old revision lies beside a large live value, which its compaction copies. That
 // takes a slow card longer than a lock lasts.
 func TestSpaceTight_AmongLargeValues(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	lease := leaseAmongLargeValues(testtier.Timed(t))
 	const quota = 64 << 20
 	f := fleet.New(t, 3)
@@ -156,7 +156,7 @@ func TestSpaceTight_DeleteAmongOldLargeValues(t *testing.T) {
 
 // TestSpaceTight_VoterReturns: a voter catches up with more than a quota of history at once, faster than it compacts.
 func TestSpaceTight_VoterReturns(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fill.SmallQuota(3, 3))
 	putSmallKeys(f, f.LocalClient(c.Leader), 30_000)

@@ -102,6 +102,7 @@ func localClients(f *fleet.Fleet, on []*boards.Board) (clients []*clientv3.Clien
 
 // TestFailover_APendingPutEnds wants both survivors to end the puts that they had sent to the dead leader.
 func TestFailover_APendingPutEnds(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	clients := localClients(f, c.Followers)
@@ -118,7 +119,7 @@ func TestFailover_APendingPutEnds(t *testing.T) {
 // TestFailover_SlowCards wants every put that survives a change of the leader to succeed, although a commit takes
 // longer than any short, fixed grace: a put that ended with an error must not be stored.
 func TestFailover_SlowCards(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.NewWithDisks(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, AutoTiming: true,
 		Etcd: []string{"heartbeat: 100ms", "election: 2s"}})

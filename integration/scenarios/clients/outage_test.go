@@ -50,7 +50,7 @@ func startLocalWriter(f *fleet.Fleet, on *boards.Board, identity *tls.Config) *l
 // TestOutage_ClientsDoNotBackOff switches the network off. gRPC waits longer after each connection that fails, so a
 // client that keeps reconnecting during the outage would sleep long after it.
 func TestOutage_ClientsDoNotBackOff(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	// A client that cannot connect tries again within the span: gRPC gives an attempt 20 s, and then pauses.
 	const settling, span = 10 * time.Second, 40 * time.Second
 	limits := testtier.Timed(t)
@@ -98,6 +98,7 @@ func TestOutage_ClientsDoNotBackOff(t *testing.T) {
 // TestOutage_TheLastVoterIsRead takes two of three voters away. The owner can still read and save what the third has,
 // also through a standby, and through a proxy that starts only then.
 func TestOutage_TheLastVoterIsRead(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 5)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3}, f.Pick(1, 2, 3, 4)...)
 	survivor, standby := c.Followers[0], c.Standbys[0]

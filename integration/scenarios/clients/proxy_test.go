@@ -15,7 +15,7 @@ import (
 
 // Without mDNS, only the member list can lead to boards that came after the certificate.
 func TestProxy_AllVotersReplaced(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 7)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, NoMDNS: true}, f.Pick(1, 2, 3)...)
 	h := proxy.NewHost(f, c.Leader)
@@ -49,7 +49,7 @@ func TestProxy_AllVotersReplaced(t *testing.T) {
 
 // The directory is that of 0.1.0, so mDNS must do with what the certificate says.
 func TestProxy_AllMoved(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3}, f.Pick(1, 2, 3)...)
 	h := proxy.NewHost(f, c.Leader)
@@ -128,6 +128,7 @@ func TestProxy_LaterGeneration(t *testing.T) {
 }
 
 func TestProxy_Certificates(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 2)
 	b := f.Board(1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, b)
@@ -156,7 +157,7 @@ func TestProxy_Certificates(t *testing.T) {
 }
 
 func TestProxy_Rotation(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 2)
 	b := f.Board(1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, b)

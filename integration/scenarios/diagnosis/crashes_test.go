@@ -11,10 +11,12 @@ import (
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/diagnosis"
+	"muster/internal/testtier"
 )
 
 // TestCrashes_AreReported ends a standby's agent in several ways, of which only the crashes are warned of.
 func TestCrashes_AreReported(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 2)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1})
 	standby := c.Standbys[0]

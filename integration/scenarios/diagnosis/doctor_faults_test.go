@@ -221,7 +221,7 @@ func (c *clinic) restartWith(b *boards.Board, p fleet.Profile, flags ...string) 
 // TestDoctor_NamesEachFault asks straight after a fault was planted. The answer has one entry, which names the board
 // and the cause, and whose commands work.
 func TestDoctor_NamesEachFault(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	t.Parallel()
 	boards.Require(t, map[string]string{"ping": "iputils-ping"})
 	f, _ := fleet.NewFrom(t, agentWithClock(t), 6)

@@ -38,7 +38,7 @@ func TestDoctor_FromEveryBoard(t *testing.T) {
 }
 
 func TestDoctor_LoopbackIsDown(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	for _, b := range []*boards.Board{c.Standbys[0], c.Followers[0]} {

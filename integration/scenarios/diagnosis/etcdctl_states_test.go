@@ -11,7 +11,7 @@ import (
 )
 
 func TestEtcdctl_ForgottenDowngrade(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	before, b := f.Members(c.Leader), c.Followers[0]

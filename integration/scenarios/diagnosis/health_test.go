@@ -77,6 +77,7 @@ func sharedWith(f *fleet.Fleet, on []*boards.Board, warning, grade string, atFau
 
 // Nothing is written to the cluster while the disks fill, so the boards have to look by themselves.
 func TestHealth_DisksOfTwoVotersFillUp(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.NewWithDisks(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	agreeOn(f, "ok", c.Leader)
@@ -147,7 +148,7 @@ func TestHealth_OnlyTheGossipPortIsClosed(t *testing.T) {
 }
 
 func TestHealth_VPNTakesTheLAN(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 5)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
 	b := c.Leader
@@ -223,7 +224,7 @@ func TestHealth_ProfilesDifferBeforeTheClusterExists(t *testing.T) {
 
 // Without a standby the board becomes a voter again after each boot.
 func TestHealth_WornCardShowsItsOldContent(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	b, w := c.Followers[0], f.Write(c.Leader)

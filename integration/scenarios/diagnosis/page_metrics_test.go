@@ -15,6 +15,7 @@ import (
 
 // TestPage_MetricsPassPromtool, and the series that 0.5.0 had for the disk are still there.
 func TestPage_MetricsPassPromtool(t *testing.T) {
+	testtier.Long(t)
 	boards.Require(t, map[string]string{"promtool": "prometheus", "busybox": "busybox"})
 	f := fleet.New(t, 1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})

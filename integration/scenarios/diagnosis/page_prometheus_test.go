@@ -24,7 +24,7 @@ const etcdNoLeader = `groups:
 // TestPage_StockAlertsOfEtcd: etcd's own alerts fire in a real Prometheus, with the configuration of the manual and
 // with that of `agent env`.
 func TestPage_StockAlertsOfEtcd(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	boards.Require(t, map[string]string{"prometheus": "prometheus", "promtool": "prometheus"})
 	manual, err := os.ReadFile("../../../docs/operate/monitoring.md")
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 // TestPage_PrometheusFollowsTheFleet: it is given one board's address and the token, finds all others, and the alerts
 // of the package fire when a voter is gone.
 func TestPage_PrometheusFollowsTheFleet(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	boards.Require(t, map[string]string{"prometheus": "prometheus", "promtool": "prometheus"})
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, Page: "0.0.0.0:7980"})

@@ -8,10 +8,12 @@ import (
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // TestDoctor_PlannedRestartsAreNotBroken asks doctor and status again and again while a rotation restarts each member.
 func TestDoctor_PlannedRestartsAreNotBroken(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	watching, stop := context.WithCancel(t.Context())

@@ -16,6 +16,7 @@ import (
 
 // TestReport_StackOfACrash: etcd crashes, the agent restarts and so forgets its log, and the report has the stack.
 func TestReport_StackOfACrash(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := c.Leader

@@ -150,7 +150,7 @@ func TestCorrupt_FoundByACompaction(t *testing.T) {
 // The flipped bit is compacted away, and the third voter has restarted and forgotten that compaction's hash. All data
 // is equal, so none is archived; but the leader must find nothing to raise the alarm over again.
 func TestCorrupt_OnlyAnOldHashDiffers(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f, _, c := rotting(t, 3, 3)
 	b, third := c.Followers[0], c.Followers[1]
 	flip(f, b)
@@ -179,7 +179,7 @@ func TestCorrupt_TwoOfFive(t *testing.T) {
 
 // A good member starts beside an odd one that nothing has noticed yet.
 func TestCorrupt_FoundByAnotherOnesStart(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f, _, c := rotting(t, 3, 3)
 	w := f.Write(c.Voters...)
 	flip(f, c.Followers[0])
@@ -192,7 +192,7 @@ func TestCorrupt_FoundByAnotherOnesStart(t *testing.T) {
 
 // All boards lose power under the alarm.
 func TestCorrupt_PowerCutHalfway(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f, _, c := rotting(t, 3, 3)
 	w := f.Write(c.Voters...)
 	b := c.Followers[0]
@@ -227,7 +227,7 @@ func TestCorrupt_NoMajority(t *testing.T) {
 
 // The owner follows the hint from a laptop: one voter is gone for good, and the other two differ.
 func TestCorrupt_TheOwnerChooses(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3}
 	key := f.Must(f.Board(1), "agent", "owner", "new", "--no-passphrase", "--key", "/tmp/owner.key")
@@ -269,7 +269,7 @@ func TestCorrupt_AlarmWithoutAMember(t *testing.T) {
 
 // The flipped bit is in the protobuf around the value, so etcd dies when it reads the key, and at each start.
 func TestCorrupt_UnreadableValue(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f, _, c := rotting(t, 3, 3)
 	w := f.Write(c.Voters...)
 	b := c.Followers[0]

@@ -95,6 +95,7 @@ truncate --size 0 /run/bad.img
 losetup --set-capacity "$(findmnt -no SOURCE /run/bad)"`
 
 func TestDamaged_OnlyVoterCannotReadItsLog(t *testing.T) {
+	testtier.Long(t)
 	boards.Require(t, map[string]string{"mkfs.ext4": "e2fsprogs"})
 	f := fleet.New(t, 1)
 	b, _ := stoppedOnlyVoter(f)
@@ -132,7 +133,7 @@ func mustSalvageWithoutLog(t *testing.T, b *boards.Board, source string) {
 
 // Once the data is archived without its snapshot, the hints know only of older ones.
 func TestDamaged_OnlyVoterWithoutRoom(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	for name, follow := range map[string]func(*testing.T, *fleet.Fleet, *boards.Board, string){
 		"space is freed": func(t *testing.T, f *fleet.Fleet, b *boards.Board, _ string) {
 			b.FreeDisk()

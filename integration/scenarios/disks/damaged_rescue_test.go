@@ -49,6 +49,7 @@ func (r rescue) mustHaveAllKeys() {
 }
 
 func TestDamaged_StandbyLeadsToTheRescuedData(t *testing.T) {
+	testtier.Long(t)
 	r := newRescue(t)
 	there := rescued + "` on " + r.voter.Hostname
 	r.AwaitWords("the standby's hint", []*boards.Board{r.standby}, there)
@@ -105,7 +106,7 @@ func TestDamaged_RescuedDataIsDeleted(t *testing.T) {
 
 // The only voter with a sound log was off during the last write. `heal.recover: proven` must not use its data.
 func TestDamaged_RescuedDataIsNewerThanTheSurvivor(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, ReplaceAfter: fleet.ReplaceAfter,
 		RecoverProven: true})

@@ -19,6 +19,7 @@ func spoil(b *boards.Board, name string) {
 // TestDamaged_EpochKeepsTheSecret loses epoch.json after a rotation. The former secret must stay dead, whichever secret
 // the installed profile has.
 func TestDamaged_EpochKeepsTheSecret(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := f.Board(1)
@@ -44,6 +45,7 @@ func TestDamaged_EpochKeepsTheSecret(t *testing.T) {
 
 // TestDamaged_OnlyBoardReportsItsLosses spoils the files that a board would otherwise relearn from the others.
 func TestDamaged_OnlyBoardReportsItsLosses(t *testing.T) {
+	testtier.Extended(t)
 	f := fleet.New(t, 1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := f.Board(1)
@@ -59,7 +61,7 @@ func TestDamaged_OnlyBoardReportsItsLosses(t *testing.T) {
 
 // TestDamaged_IdentityOfAMajority follows the hints from a damaged board.json to the cluster as it was.
 func TestDamaged_IdentityOfAMajority(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	f.Etcdctl(c.Leader, "put", "kept", "yes")
@@ -95,6 +97,7 @@ func TestDamaged_IdentityOfAMajority(t *testing.T) {
 
 // TestDamaged_SnapshotIsRefused recovers from a stored snapshot that has rotted since it was verified.
 func TestDamaged_SnapshotIsRefused(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := f.Board(1)

@@ -57,7 +57,7 @@ func TestDiskFull_DeletedFileHeldOpen(t *testing.T) {
 }
 
 func TestDiskFull_RunDirectory(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 1)
 	b := f.Board(1)
 	f.Must(b, "sh", "-c", "mkdir -p /run/muster && mount -t tmpfs -o size=1m,mode=755 tmpfs /run/muster && "+

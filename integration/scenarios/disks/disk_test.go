@@ -71,6 +71,7 @@ func namedEverywhere(f *fleet.Fleet, b *boards.Board, row, cause, word string) {
 }
 
 func TestDiskFull_AtTheStart(t *testing.T) {
+	testtier.Long(t)
 	f, b, before, w := onDisk(t)
 	b.PowerCut()
 	b.PowerOn()

@@ -59,6 +59,7 @@ func TestFoundAgreed_WithoutSeeds(t *testing.T) {
 
 // TestFoundAgreed_AcrossRouters has each board in a network of its own, where no multicast reaches the others.
 func TestFoundAgreed_AcrossRouters(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	f.Route()
 	for i, b := range f.Boards() {
@@ -120,6 +121,7 @@ func mustDiffer(t *testing.T, seen []outside.Status) {
 
 // Boards of one image whose network interfaces come after their agents begin with one and the same ID.
 func TestFoundAgreed_SameMachineIDAndLateNetworkInterfaces(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3, boards.WithMachineID("0123456789abcdef0123456789abcdef"))
 	for _, b := range f.Boards() {
 		b.RemoveInterface()
@@ -147,6 +149,7 @@ func TestFoundAgreed_SameMachineIDAndLateNetworkInterfaces(t *testing.T) {
 }
 
 func TestFoundAgreed_TwoClustersOnOneNetwork(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 6)
 	// The hardest neighbours: the same secret, and each fleet's seeds name the other's first board too.
 	p := fleet.Profile{Cluster: "left", Secret: f.NewSecret(), Boards: 3, Voters: 3,
@@ -223,6 +226,7 @@ func thirdUnborn(s outside.Status) error {
 }
 
 func TestThirdUnborn(t *testing.T) {
+	testtier.Long(t)
 	one, unborn := outside.Member{Started: true}, outside.Member{}
 	for _, test := range []struct {
 		members []outside.Member
@@ -248,6 +252,7 @@ func TestFoundAgreed_LateFounder(t *testing.T) {
 }
 
 func TestFoundAgreed_LateFounderPowerCut(t *testing.T) {
+	testtier.Long(t)
 	f, late, busy, id := foundWithoutThird(t)
 	late.PowerCut()
 	if err := busy.Close(); err != nil {
@@ -266,6 +271,7 @@ func TestFoundAgreed_LateFounderPowerCut(t *testing.T) {
 // TestFoundAgreed_ALargeFleetSettles: what one board learns must not cost the others more than it brings. If every
 // change of a voter made all standbys reconnect, so many boards on few processors would never come to rest.
 func TestFoundAgreed_ALargeFleetSettles(t *testing.T) {
+	testtier.Long(t)
 	limits := testtier.Timed(t)
 	const many = 28
 	f := fleet.New(t, many, boards.WithStaticNeighbours()) // leaves the kernel's table to the other scenarios

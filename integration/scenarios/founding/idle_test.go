@@ -11,6 +11,7 @@ import (
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 func TestIdleNoProfile_ProfileComesLater(t *testing.T) {
@@ -157,6 +158,7 @@ func TestIdleNoDisk_OneOfFour(t *testing.T) {
 
 // Both steps of the hint keep the cluster and its keys.
 func TestIdleNoDisk_OverlayIsSwitchedOn(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	b := f.Board(1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, NoDataLoss: true})
@@ -184,6 +186,7 @@ func TestIdleNoDisk_OverlayIsSwitchedOn(t *testing.T) {
 }
 
 func TestIdleNoDisk_OwnerAcceptsTheLoss(t *testing.T) {
+	testtier.Extended(t)
 	f := fleet.New(t, 1)
 	inMemory(f, fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 1, Voters: 1}, f.Board(1))
 	f.Await("founded", f.Boards(), outside.Settled(1, 0))
@@ -193,6 +196,7 @@ func TestIdleNoDisk_OwnerAcceptsTheLoss(t *testing.T) {
 }
 
 func TestIdleNoDisk_DataDirectoryIsAMountPoint(t *testing.T) {
+	testtier.Extended(t)
 	f := fleet.New(t, 1)
 	b := f.Board(1)
 	b.PowerOn()

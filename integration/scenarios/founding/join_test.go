@@ -61,7 +61,6 @@ func TestJoinStandby(t *testing.T) {
 
 // TestJoinSeated_LosesPower cuts a new board's power in the middle of its first start into a seat.
 func TestJoinSeated_LosesPower(t *testing.T) {
-	testtier.Long(t)
 	f := fleet.New(t, 4)
 	yaml := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 4, Voters: 3,
 		Seeds: []string{f.Board(1).Address()}}.YAML()

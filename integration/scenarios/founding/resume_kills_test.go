@@ -21,6 +21,7 @@ const chaosRounds = 2
 // network is cut in two and healed, from before the boards gossip until after etcd runs. Disks are kept. Whatever the
 // moments, it must end in one cluster of the three founders of one plan. The seed of a round is printed with it.
 func TestResume_FoundingDisturbed(t *testing.T) {
+	testtier.Long(t)
 	rounds, err := strconv.Atoi(cmp.Or(os.Getenv("MUSTER_ROUNDS"), strconv.Itoa(chaosRounds)))
 	if err != nil {
 		t.Fatalf("MUSTER_ROUNDS: %v", err)

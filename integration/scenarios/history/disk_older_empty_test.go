@@ -58,6 +58,7 @@ var beforeItsStart = []struct {
 
 // TestDiskOlder_FromBeforeTheFounding puts a founder's card back as it was before it was a member.
 func TestDiskOlder_FromBeforeTheFounding(t *testing.T) {
+	testtier.Long(t)
 	for i, moment := range beforeItsStart {
 		t.Run(moment.name, func(t *testing.T) {
 			if i > 0 {

@@ -128,7 +128,7 @@ func TestDiskOlder_AnOlderCardIsPutBack(t *testing.T) {
 // TestDiskOlder_AStandbyRemembers has a board that never was a member tell of it, while the one that has the data is
 // off.
 func TestDiskOlder_AStandbyRemembers(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := putBack(t, 1)
 	check := o.neverStarts()
 	const span = 2 * time.Minute // longer than any board waits for others that may know more
@@ -186,7 +186,7 @@ func TestDiskOlder_TheOthersGoOn(t *testing.T) {
 // TestDiskOlder_AllVotersByTheHint puts old cards into all voters, and follows the hints to a cluster that has all that
 // is on those cards.
 func TestDiskOlder_AllVotersByTheHint(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	keeper, voter := c.Standbys[0], c.Leader
@@ -224,6 +224,7 @@ func TestDiskOlder_AllVotersByTheHint(t *testing.T) {
 // TestDiskOlder_MovedWhileItRuns moves to another disk without stopping the service first. etcd then writes to the
 // directory that the owner is about to delete. The only voter must keep all writes if the owner follows the hint.
 func TestDiskOlder_MovedWhileItRuns(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := f.Board(1)

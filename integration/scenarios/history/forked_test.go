@@ -175,7 +175,7 @@ func TestForked_TheHolderReturnsLate(t *testing.T) {
 // TestForked_AllStartTogether: the power fails again, and no side has a quorum when the holder returns. The holder
 // remembers more of the old card's member than that has by now, which must not count against it.
 func TestForked_AllStartTogether(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	k := newFork(t, fleet.ThreeVoters)
 	k.Throughout("the holder notes how far the others were", fleet.Witnessed, []*boards.Board{k.holder})
 	k.holder.PowerCut()
@@ -246,7 +246,7 @@ func TestForked_NotWhereTheWitnessIsRequired(t *testing.T) {
 // TestForked_NotWhereNoDiskWasOld: two voters start without the third, which has missed nothing but their writes. It
 // returns as the same member. They follow the hint of `heal.witness: required` to start.
 func TestForked_NotWhereNoDiskWasOld(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	p := fleet.ThreeVoters
 	p.WitnessRequired = true
@@ -361,7 +361,7 @@ func (k fork) mustReportWriteInFlight(c fleet.Roles, before fleet.MemberList) {
 // are a quorum of the old member list, while the holder and the new voter are one of the new list. Across a partition
 // both take writes. When they meet, one history must go on, and the writes of the other must be reported.
 func TestForked_TheOldCardListsOtherVoters(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: 10 * time.Second})
 	k := fork{f, p, c.Followers[0], c.Followers[1], c.Leader, c.Standbys, f.Members(c.Leader).Cluster()}

@@ -56,7 +56,7 @@ func TestReFlashed_WithAStandby(t *testing.T) {
 
 // TestReflashed_StandbyEraImage puts the card of a voter back as it was when the board only stood by.
 func TestReflashed_StandbyEraImage(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	w := f.Write(c.Voters...)

@@ -18,6 +18,7 @@ import (
 
 // TestClone_BlankImage makes three cards from one on which an agent has run, alone.
 func TestClone_BlankImage(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3, boards.WithSerials())
 	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3,
 		Seeds: []string{f.Board(1).Address()}}
@@ -94,7 +95,7 @@ func copyOfMembersCard(t *testing.T, options ...boards.Option) {
 
 // TestClone_InALargeFleet has no serial numbers either: the copy must hear the original among many boards.
 func TestClone_InALargeFleet(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, fleet.Large)
 	copied := f.Board(fleet.Large)
 	others := fleet.Without(f.Boards(), copied)
@@ -289,6 +290,7 @@ func TestClone_ClaimedLeavesNoGoneBoard(t *testing.T) {
 // TestClone_DataMadeByHand starts an agent on a data directory that nobody but etcd knows of. Its cluster may be at
 // work elsewhere, so no word may lead its owner to give it up.
 func TestClone_DataMadeByHand(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := f.Board(1)

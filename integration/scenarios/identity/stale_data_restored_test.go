@@ -7,6 +7,7 @@ import (
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 const (
@@ -51,6 +52,7 @@ func mustNotSay(t *testing.T, said string, wrong ...string) {
 // TestStaleData_RestoredWithEtcdutl restores all voters beside a standby, and then follows the hint. One board keeps
 // its owner.json, as it does if only the folder "member" is exchanged.
 func TestStaleData_RestoredWithEtcdutl(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	restoreWithEtcdutl(t, f, c, c.Voters...)

@@ -136,6 +136,7 @@ func TestTwin_CopyRanTheMember(t *testing.T) {
 
 // TestTwin_OneSerialNumberOnAllBoards follows the hint on boards whose boot loader gives them all the same serial number.
 func TestTwin_OneSerialNumberOnAllBoards(t *testing.T) {
+	testtier.Extended(t)
 	f := fleet.New(t, 3, boards.WithSerials())
 	for _, b := range f.Boards() {
 		f.Must(b, "sh", "-c", "echo c0ffee42 >/sys/firmware/devicetree/base/serial-number")

@@ -18,6 +18,7 @@ import (
 // TestTwoClusters_UnwrittenYields founds twice by a profile whose `boards` is wrong, on both sides of a cut. The owner
 // corrects the profile afterwards, and no more.
 func TestTwoClusters_UnwrittenYields(t *testing.T) {
+	testtier.Long(t)
 	f, p, ids := foundTwice(t)
 	f.Etcdctl(f.Board(1), "put", "written", "on the first")
 	w := f.Write(f.Board(1)) // the second must stay unwritten
@@ -57,6 +58,7 @@ func TestTwoClusters_BothUnwritten(t *testing.T) {
 // TestTwoClusters_MeetLater leaves the profile as it is: each side counts as many boards as it expects, and still
 // must notice the other when the cut is healed.
 func TestTwoClusters_MeetLater(t *testing.T) {
+	testtier.Extended(t)
 	f, _, ids := foundTwice(t)
 	f.Etcdctl(f.Board(1), "put", "written", "on the first")
 	w := f.Write(f.Board(1))
@@ -98,7 +100,7 @@ func TestTwoClusters_ByCommand(t *testing.T) {
 // TestTwoClusters_LateVoterFollows has one voter of the cluster that gives way off meanwhile. When it comes back
 // nobody is left of its cluster who could tell it anything.
 func TestTwoClusters_LateVoterFollows(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 5)
 	f.Split(5)
 	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 1, Voters: 1}
@@ -148,7 +150,7 @@ func foundTwice(t *testing.T, options ...boards.Option) (f *fleet.Fleet, p fleet
 // and secret, as a card from a first trial does. Both were written to, so nobody can tell by itself which of the two is
 // wanted; but the fleet must live as if the card were not there, and no write may end up on it.
 func TestTwoClusters_AnOldCardThatWorks(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 5)
 	f.Split(5)
 	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 1, Voters: 1}

@@ -12,11 +12,13 @@ import (
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/scenarios/internal/terminal"
+	"muster/internal/testtier"
 )
 
 // TestLaptop_Alert sets the alarm, first with a mistake, and looks for the URL's token wherever an owner can look.
 // TestAlarm in containers waits for the pings to stop and resume.
 func TestLaptop_Alert(t *testing.T) {
+	testtier.Long(t)
 	const token, reply = "5bf66975-d4c7", "only the service may know this"
 	f := fleet.New(t, 3)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1, HealthyFor: time.Second}, f.Pick(1, 2)...)

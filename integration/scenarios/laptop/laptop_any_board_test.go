@@ -6,10 +6,12 @@ import (
 
 	"muster/integration/fleet"
 	"muster/integration/scenarios/internal/terminal"
+	"muster/internal/testtier"
 )
 
 // TestLaptop_AStandbyAnswersFirst: commands about a voter's data give the same result if the laptop reaches a standby.
 func TestLaptop_AStandbyAnswersFirst(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1}, f.Pick(1, 2)...)
 	o := owner{Laptop: terminal.NewLaptop(f, f.Board(3), p)}

@@ -315,7 +315,7 @@ func TestLaptop_RequestStaysOnOneBoard(t *testing.T) {
 
 // TestLaptop_GrowsAndReplaces follows docs/operate/maintenance.md from three voters to five, and past a dead board.
 func TestLaptop_GrowsAndReplaces(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 7)
 	o := owner{on: f.Boards()[:3]}
 	o.profile, o.Roles = f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, HealthyFor: time.Second,
@@ -368,7 +368,7 @@ func TestLaptop_UpdatesItsDefaultProfile(t *testing.T) {
 
 // TestLaptop_FinishesAnExpulsionWhoseBoardIsListedAgain must neither report success nor leave the laptop locked out.
 func TestLaptop_FinishesAnExpulsionWhoseBoardIsListedAgain(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newOwner(t, 4)
 	const mine = "export MUSTER_PROFILE=/tmp/lab.yaml; "
 	lost := o.Standbys[0]

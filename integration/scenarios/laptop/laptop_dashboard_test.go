@@ -13,10 +13,12 @@ import (
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/scenarios/internal/terminal"
+	"muster/internal/testtier"
 )
 
 // TestLaptop_ServesTheDashboard of boards that serve none, through the loss of the reporting board and of the network.
 func TestLaptop_ServesTheDashboard(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 5)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, Page: "off"}, f.Pick(1, 2, 3, 4)...)
 	l, first := terminal.NewLaptop(f, f.Board(5), p), c.Followers[0]

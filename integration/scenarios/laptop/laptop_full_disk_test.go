@@ -7,11 +7,13 @@ import (
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/terminal"
+	"muster/internal/testtier"
 )
 
 // TestLaptop_DiskFillsBetweenTwoFiles runs the commands that write several files on a disk with room for only some of
 // them. What worked before must still work, and the same command must succeed once there is room.
 func TestLaptop_DiskFillsBetweenTwoFiles(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 2)
 	b := f.Board(1)
 	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, b)

@@ -6,10 +6,12 @@ import (
 
 	"muster/integration/fleet"
 	"muster/integration/scenarios/internal/terminal"
+	"muster/internal/testtier"
 )
 
 // TestLaptop_Init starts a second fleet beside one that already has the default name.
 func TestLaptop_Init(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 4)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, f.Board(1))
 	o := owner{Laptop: terminal.At(f, f.Board(4))}

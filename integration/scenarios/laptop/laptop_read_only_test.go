@@ -25,7 +25,7 @@ func TestLaptop_AvoidsAReadOnlyBoard(t *testing.T) {
 
 // TestLaptop_AvoidsAnIdleStandbysDisk does not wait until the board has tried a write of its own.
 func TestLaptop_AvoidsAnIdleStandbysDisk(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := ownerOf(fleet.NewWithDisks(t, 6))
 	for i, spoil := range []func(*boards.Board){(*boards.Board).FillDisk, (*boards.Board).FailDisk} {
 		b := o.Standbys[i]

@@ -15,7 +15,7 @@ import (
 // TestLaptop_OldCardKeepsRebuiltSettings rebuilds a fleet from an up-to-date profile, so the recovery changes no setting.
 // Then a standby returns that has missed the last settings revision.
 func TestLaptop_OldCardKeepsRebuiltSettings(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	o := owner{on: f.Pick(1, 2)}
 	o.profile, o.Roles = f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1, HealthyFor: time.Second}, o.on...)
@@ -45,7 +45,7 @@ func TestLaptop_OldCardKeepsRebuiltSettings(t *testing.T) {
 
 // TestLaptop_RebuildSaysThatAccessIsOff uses a snapshot with access control on, so only the laptop knows the choice.
 func TestLaptop_RebuildSaysThatAccessIsOff(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := ownerOfOne(t, fleet.Profile{})
 	o.types("agent snapshot save lab.db $P && agent access off $P", 0)
 	o.replaceCards()

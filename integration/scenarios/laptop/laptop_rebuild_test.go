@@ -55,7 +55,7 @@ func (o owner) revision() int64 {
 
 // TestLaptop_RebuildBringsBackSettings follows the status of new boards whose profile is older than the fleet's settings.
 func TestLaptop_RebuildBringsBackSettings(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	const token = "d1c5a7e0token"
 	o := newOwner(t, 4)
 	f := o.Fleet
@@ -118,7 +118,7 @@ func TestLaptop_RebuildKeepsWhatTheLaptopSaw(t *testing.T) {
 // TestLaptop_RebuildFromTheStick uses a laptop that has never seen the fleet, so the stick itself must be up to date.
 // No key is written after the first copy.
 func TestLaptop_RebuildFromTheStick(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	boards.Require(t, map[string]string{"mkfs.ext4": "e2fsprogs", "setpriv": "util-linux"})
 	o := ownerOfOne(t, fleet.Profile{})
 	f, b := o.Fleet, o.Leader

@@ -49,7 +49,7 @@ func TestLaptop_CancelsARecovery(t *testing.T) {
 
 // TestLaptop_CancelsARestoreOverAnEmptyCluster follows the command's advice to let that cluster accept writes again.
 func TestLaptop_CancelsARestoreOverAnEmptyCluster(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newOwner(t, 3)
 	o.types("agent wait --for writes $P && agent snapshot save lab.db $P", 0)
 	recovery := o.begins("agent recover --from lab.db --yes $P" + asking(o.Leader))

@@ -30,7 +30,7 @@ func (o owner) cuts(command, words string) {
 }
 
 func TestLaptop_RepeatedBack(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newOwner(t, 3)
 	next := o.profile
 	next.Etcd = []string{"max_txn_ops: 500"}
@@ -188,7 +188,7 @@ func (s slowOperations) outlives(command, done string, keys int, reset func()) {
 }
 
 func TestLaptop_DeletionOutlivesAPowerCut(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	s := newSlowOperations(t, 256, 64<<10) // a deletion lists 64 such keys at a time, which is its slow part
 	s.outlives("agent delete k", "Deleted", 2, func() { s.Do(clientv3.OpDelete("k-new")); s.Fill() })
 
@@ -214,7 +214,7 @@ func TestLaptop_RestoreOutlivesAPowerCut(t *testing.T) {
 // TestLaptop_RestoreOutlivesItsLeader shuts the board that runs the restore down while it leads, and then has the owner
 // dismiss an operation whose board is off.
 func TestLaptop_RestoreOutlivesItsLeader(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	s := newSlowOperations(t, 3000, 500)
 	s.types("agent snapshot save lab.db $P && agent delete k --yes --compact $P", 0)
 	s.Caller, s.Client = s.owner.Leader, s.Laptop.Fleet.LocalClient(s.owner.Followers[0])
@@ -241,7 +241,7 @@ func TestLaptop_RestoreOutlivesItsLeader(t *testing.T) {
 
 // TestLaptop_AfterARotation repeats its end, and wants the certificate that another board has just renewed in a list.
 func TestLaptop_AfterARotation(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newOwner(t, 4)
 	keeper := o.Standbys[0]
 	o.types("agent wait --for writes $P", 0)
@@ -295,7 +295,7 @@ func TestLaptop_OperationYieldsToItsUndoing(t *testing.T) {
 
 // TestLaptop_OldOperationIsNoSuccess types an operation's command again, for another purpose.
 func TestLaptop_OldOperationIsNoSuccess(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newOwner(t, 3)
 	next := o.profile
 	next.Etcd = []string{"max_txn_ops: 500"}

@@ -9,10 +9,12 @@ import (
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/rollout"
 	"muster/integration/scenarios/internal/terminal"
+	"muster/internal/testtier"
 )
 
 // TestLaptop_SetsFromTwoLaptops changes a fleet that has no revision yet, and whose boards have different files.
 func TestLaptop_SetsFromTwoLaptops(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 4)
 	first := owner{on: f.Boards()[:2]}
 	first.profile, first.Roles = f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1, HealthyFor: time.Second},

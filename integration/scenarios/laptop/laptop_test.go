@@ -102,6 +102,7 @@ func TestLaptop(t *testing.T) {
 }
 
 func TestLaptop_WithoutTLS(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 2)
 	b := f.Board(1)
 	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, NoTLS: true}, b)
@@ -118,6 +119,7 @@ func TestLaptop_WithoutTLS(t *testing.T) {
 }
 
 func TestLaptop_PageStaysOnTheLoopback(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 2)
 	b, other := f.Board(1), f.Board(2)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, Page: "0.0.0.0:7980"}, b)

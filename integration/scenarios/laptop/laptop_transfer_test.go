@@ -151,7 +151,7 @@ func TestLaptop_TransfersResumeAfterSilences(t *testing.T) {
 }
 
 func TestLaptop_TransferThatIsCutOffLeavesNothing(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newDistantOwner(t, 4e6)
 	o.interrupts("agent snapshot save shop.db $P", download, func() { o.types("kill -TERM $(cat pid)", 0) })
 	o.types("cat out; ls shop.db*", 2, "exit 1")
@@ -168,7 +168,7 @@ func TestLaptop_TransferThatIsCutOffLeavesNothing(t *testing.T) {
 }
 
 func TestLaptop_SavesASnapshotFromAFullBoard(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 2)
 	b := f.Board(1)
 	b.PowerCut()

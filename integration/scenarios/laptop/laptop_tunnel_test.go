@@ -46,7 +46,7 @@ func (o owner) tunnel(to *boards.Board) (address string, shut func()) {
 
 // TestLaptop_RestoreThroughATunnel checks that the end of a tunnel does not stop a restore, and that Ctrl-C does.
 func TestLaptop_RestoreThroughATunnel(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	s := newSlowOperations(t, 3000, 500)
 	s.types("agent snapshot save lab.db $P && agent delete k --yes --compact $P", 0)
 	const restore = "agent restore lab.db --yes $P --board "

@@ -103,6 +103,7 @@ func TestLaptop_Via(t *testing.T) {
 
 // TestLaptop_ViaABoardWithoutTLS has no certificate that would tell a member from a decoy, and no seed.
 func TestLaptop_ViaABoardWithoutTLS(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 2)
 	b := f.Board(1)
 	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, NoTLS: true}, b)
@@ -119,7 +120,7 @@ func TestLaptop_ViaABoardWithoutTLS(t *testing.T) {
 }
 
 func TestLaptop_ViaRequests(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newRemoteOwner(t, 5)
 	o.namesTheHost()
 	o.makesRequests(o.host, "tar c web | ssh "+fleet.SSHHost+" tar x && ssh "+fleet.SSHHost)
@@ -127,7 +128,7 @@ func TestLaptop_ViaRequests(t *testing.T) {
 }
 
 func TestLaptop_ViaASlowLink(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newRemoteOwner(t, 4)
 	o.namesTheHost()
 	o.site.SetRoundTrip(600 * time.Millisecond)

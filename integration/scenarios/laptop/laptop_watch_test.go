@@ -5,9 +5,11 @@ import (
 
 	"muster/integration/fleet"
 	"muster/integration/scenarios/internal/terminal"
+	"muster/internal/testtier"
 )
 
 func TestLaptop_WatchWaitsForTheFirstBoard(t *testing.T) {
+	testtier.Extended(t)
 	f := fleet.New(t, 2)
 	p := fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, Secret: f.NewSecret()}
 	l := terminal.NewLaptop(f, f.Board(2), p)

@@ -48,6 +48,7 @@ func TestBlocked_PortsOfAnotherProgram(t *testing.T) {
 
 // TestDoctor_WithoutAnIdentity asks an agent that serves only its sockets.
 func TestDoctor_WithoutAnIdentity(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := f.Board(1)

@@ -50,6 +50,7 @@ func TestBlocked_EtcdPorts(t *testing.T) {
 
 // TestBlocked_Gossip has one board's firewall drop gossip's datagrams: TCP keeps the fleet together.
 func TestBlocked_Gossip(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	b := c.Followers[0]
@@ -88,7 +89,7 @@ func TestBlocked_LocalEndpoint(t *testing.T) {
 // TestBlocked_LargePackets has the network lose large packets between the leader and one follower, without a word, as a
 // wrong MTU does: connections come about, and carry nothing that fills a packet.
 func TestBlocked_LargePackets(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	b := c.Followers[0]

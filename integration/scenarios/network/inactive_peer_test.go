@@ -22,6 +22,7 @@ import (
 // flagged as inactive, and etcd then refuses membership changes although raft hears every voter.
 
 func TestInactivePeer_Expel(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	healthy, expelled := c.Followers[0], c.Followers[1]
@@ -37,7 +38,7 @@ func TestInactivePeer_Expel(t *testing.T) {
 }
 
 func TestInactivePeer_BothSurvivors(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 5)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3, ReplaceAfter: fleet.ReplaceAfter})
 	one, other, dead := c.Followers[0], c.Leader, c.Followers[1]

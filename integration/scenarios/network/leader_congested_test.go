@@ -16,7 +16,6 @@ import (
 
 // TestLeaderCongested: one large value would occupy the leader's link for 20 s, and all writes would wait behind it.
 func TestLeaderCongested(t *testing.T) {
-	testtier.Long(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.ThreeVoters)
 	before, w := f.Members(c.Leader), f.Write(c.Followers...)
@@ -40,7 +39,7 @@ func TestLeaderCongested(t *testing.T) {
 // TestLeaderCongested_UnheardFollower: a saturated link can break a follower's connections before the leader's queue
 // grows. That follower still votes for the other one.
 func TestLeaderCongested_UnheardFollower(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.ThreeVoters)
 	w := f.Write(c.Followers[1])

@@ -41,6 +41,7 @@ const (
 
 // TestFirewall_BoardsMeetWithoutSeeds has one stateless firewall among those that track connections.
 func TestFirewall_BoardsMeetWithoutSeeds(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	for i, answers := range []string{tracked, tracked, stateless} {
 		f.Board(i + 1).Firewall(append(documentedPorts(t), answers)...)
@@ -68,7 +69,7 @@ func TestFirewall_OlderReleaseIsFound(t *testing.T) {
 
 // TestNAT_RoutedBoardVotes has a founder whose connections, in both directions, arrive from a router's address.
 func TestNAT_RoutedBoardVotes(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	inside := f.Board(3)
 	f.BehindNAT(inside, true)
@@ -82,7 +83,7 @@ func TestNAT_RoutedBoardVotes(t *testing.T) {
 
 // TestNAT_UnreachableBoardIsNamed has a board that reaches the others and that they cannot reach.
 func TestNAT_UnreachableBoardIsNamed(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	inside, others := f.Board(1), f.Pick(2, 3, 4)
 	f.BehindNAT(inside, false)

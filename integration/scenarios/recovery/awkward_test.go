@@ -16,7 +16,7 @@ import (
 // TestOperationsFromAwkwardStates completes the simulation's test of that name with the operations that need real keys,
 // users or files. Each runs beside a trouble that never ends by itself, and must finish or name what unblocks it.
 func TestOperationsFromAwkwardStates(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	for name, begin := range map[string]func(*rollout.Rig){
 		"a full database":  func(r *rollout.Rig) { fill.Hoard(r.Fleet, r.LocalClient(r.Leader)) },
 		"an open rotation": func(r *rollout.Rig) { r.ChangeSecret(r.Leader, "rotate", "--yes") },

@@ -14,7 +14,7 @@ import (
 
 // TestCommands_WhileVotersRestart repeats commands on a standby while one voter after the other restarts.
 func TestCommands_WhileVotersRestart(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	h := newHalfway(t, 4, 3, 3000, 500)
 	h.Caller.LimitLink(8_000_000) // so that a snapshot is nearly always being copied
 	var ended atomic.Bool
@@ -46,7 +46,7 @@ func TestCommands_WhileVotersRestart(t *testing.T) {
 // A revocation needs the answer of every living board. A closed port stands in for the restart of an agent, because a
 // real restart only rarely falls into the moment of the question.
 func TestCommands_AskASilentBoardAgain(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	const silence = 4 * time.Second // a little longer than the wait for one answer
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})

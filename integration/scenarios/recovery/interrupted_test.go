@@ -68,7 +68,7 @@ func TestRestore_Interrupted(t *testing.T) {
 
 // TestRestore_InterruptedAndNotResumed ends the warning in each of the other ways, in a fleet with two standbys.
 func TestRestore_InterruptedAndNotResumed(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	h := newHalfway(t, 5, 3, 3000, 500)
 	name, _, _ := strings.Cut(h.Must(h.Caller, "agent", "snapshot", "save"), ":")
 	kill := h.Losses()["SIGKILL"]

@@ -13,7 +13,7 @@ import (
 // TestDelete_InterruptedAndUndone stops the deletion of a wrong prefix and restores the keys. Resuming the deletion
 // would then delete the keys that it had not reached.
 func TestDelete_InterruptedAndUndone(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	h := newHalfway(t, 2, 1, 256, 64<<10)
 	h.Do(clientv3.OpPut("other", "value"))
 	snapshot, _, _ := strings.Cut(h.Must(h.Leader, "agent", "snapshot", "save"), ":")

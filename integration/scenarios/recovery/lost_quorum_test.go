@@ -11,6 +11,7 @@ import (
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/diagnosis"
+	"muster/internal/testtier"
 )
 
 func TestLostQuorum(t *testing.T) {
@@ -98,6 +99,7 @@ func TestLostQuorum_ForGood(t *testing.T) {
 
 // TestLostQuorum_ALogCutShort takes the log of a fleet of one back to before the entry that makes its member a voter.
 func TestLostQuorum_ALogCutShort(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := f.Board(1)

@@ -11,6 +11,7 @@ import (
 
 // TestRecover_AllCardsLost_ProfileOfALaterBoard: the backup of the profile was made on a board that only ever joins.
 func TestRecover_AllCardsLost_ProfileOfALaterBoard(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 2)
 	first, later := f.Board(1), f.Board(2)
 	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, first)
@@ -31,7 +32,7 @@ func TestRecover_AllCardsLost_ProfileOfALaterBoard(t *testing.T) {
 // TestRecover_AllCardsLost_JoinOnlyProfile follows the boards' advice when the only profile left has `founding: never`,
 // as in a backup that 0.4.0 made on a later board.
 func TestRecover_AllCardsLost_JoinOnlyProfile(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	l := loseAllCards(t, 3, 3)
 	l.profile.JoinOnly = true
 	for _, b := range l.Boards() {

@@ -117,7 +117,7 @@ func TestRecover_TheNewestSnapshotIsOffline(t *testing.T) {
 
 // The snapshot has rotted since it was announced, so the survivor has the newest data after all.
 func TestRecover_TheNewestSnapshotHasRotted(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	l := newLagging(f, fleet.Profile{})
 	f.Must(l.standby, "sh", "-ec", `for file in /var/lib/muster/snapshots/$0*.gz; do truncate -s -100 "$file"; done`,
@@ -130,7 +130,7 @@ func TestRecover_TheNewestSnapshotHasRotted(t *testing.T) {
 
 // The owner prefers a snapshot to the survivor's newer data. The writes in between can be brought back.
 func TestRecover_FromAnOlderSnapshotBesideASurvivor(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	l := newLagging(f, fleet.Profile{})
 	f.Start(l.survivor)

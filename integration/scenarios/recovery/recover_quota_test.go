@@ -30,7 +30,7 @@ func oversized(t *testing.T, n, voters int) *rollout.Rig {
 
 // TestRecover_QuotaTooSmall follows the hint of each way in which old data comes back.
 func TestRecover_QuotaTooSmall(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	const hint = "`quota: 64MiB`"
 	raised := func(r *rollout.Rig) fleet.Profile {
 		p := r.Profile

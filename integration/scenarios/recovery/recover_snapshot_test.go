@@ -259,7 +259,7 @@ func TestRecover_AllCardsLost_OverAnEmptyCluster(t *testing.T) {
 
 // TestRecover_AllCardsLost_BeforeFounding: one board is on, and gets the request. The others come while it works.
 func TestRecover_AllCardsLost_BeforeFounding(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	l := loseAllCards(t, 4, 3)
 	l.bootApplications()
 	b := l.Board(1)
@@ -321,7 +321,7 @@ func TestRecover_AllCardsLost_OverWrites(t *testing.T) {
 // TestRecover_AllCardsLost_FileAfterFounding: the board with the file comes after the others have founded a cluster,
 // which nobody has written to.
 func TestRecover_AllCardsLost_FileAfterFounding(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	l := loseAllCards(t, 4, 3)
 	l.foundEmpty(l.Pick(1, 2, 3)...)
 	l.Board(4).WriteFile(restoreFile, l.snapshot, 0o600)
@@ -332,7 +332,7 @@ func TestRecover_AllCardsLost_FileAfterFounding(t *testing.T) {
 // TestRecover_AllCardsLost_PowerCuts: the mains fail when the boards have agreed, while the new data is made, and when
 // it is in place. The three boards without the file are enough to found, and are always back first.
 func TestRecover_AllCardsLost_PowerCuts(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	l := loseAllCards(t, 4, 3)
 	l.bootApplications()
 	holder, others := l.Board(1), l.Pick(2, 3, 4)
@@ -360,7 +360,7 @@ func TestRecover_AllCardsLost_PowerCuts(t *testing.T) {
 // TestRecover_AllCardsLost_UnusableFiles: a damaged file, or one of another fleet, never leads to an empty cluster. The
 // boards go on when the file is replaced.
 func TestRecover_AllCardsLost_UnusableFiles(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	l := loseAllCards(t, 3, 3)
 	b, good := l.Board(2), l.snapshot
 	damaged := slices.Clone(good)
@@ -394,7 +394,7 @@ func TestRecover_AllCardsLost_UnusableFiles(t *testing.T) {
 // TestRecover_AllCardsLost_AgainAndAgain: one board loses its card three times. The same snapshot is restored twice,
 // and then one of the restored cluster. The revision never goes back.
 func TestRecover_AllCardsLost_AgainAndAgain(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	l := loseAllCards(t, 1, 1)
 	b := l.Board(1)
 	l.foundEmpty(b)
@@ -419,7 +419,7 @@ func TestRecover_AllCardsLost_AgainAndAgain(t *testing.T) {
 // TestRecover_AllCardsLost_AfterARotation: the snapshot is from after a change of the secret. With the renewed profile
 // all is as it was. The old one is refused, and both ways that the refusal names work.
 func TestRecover_AllCardsLost_AfterARotation(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	l := loseAllCards(t, 1, 1)
 	b := l.Board(1)
 	l.foundEmpty(b)
@@ -465,6 +465,7 @@ func TestRecover_AllCardsLost_AfterARotation(t *testing.T) {
 // TestRecover_AllCardsLost_AccessChoice: the snapshot is all that is left of the owner's choice. It counts in the same
 // fleet, but not in another one with the same name.
 func TestRecover_AllCardsLost_AccessChoice(t *testing.T) {
+	testtier.Long(t)
 	l := &lostFleet{Fleet: fleet.New(t, 1)}
 	b := l.Board(1)
 	l.profile, _ = l.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
@@ -487,6 +488,7 @@ func TestRecover_AllCardsLost_AccessChoice(t *testing.T) {
 
 // TestRecover_AllCardsLost_WithoutTLS: nobody has root's password, so access control would lock everybody out.
 func TestRecover_AllCardsLost_WithoutTLS(t *testing.T) {
+	testtier.Long(t)
 	l := &lostFleet{Fleet: fleet.New(t, 1)}
 	b := l.Board(1)
 	l.profile, _ = l.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
@@ -597,7 +599,7 @@ func TestRecover_AllCardsLost_AnOldCardAfterAnUnattendedRestore(t *testing.T) {
 // TestSnapshots_StockEtcdRestoresThem: upstream's etcdutl and etcd take a snapshot that lists a revoked certificate,
 // saved to a file or kept by a board, and find the owner's keys in it and no others.
 func TestSnapshots_StockEtcdRestoresThem(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	l, b := fleetInUse(t, 1, 1)
 	if err := errors.Join(fleet.Build("etcd", "go.etcd.io/etcd/server/v3"),
 		fleet.Build("etcdutl", "go.etcd.io/etcd/etcdutl/v3")); err != nil {

@@ -37,7 +37,7 @@ func TestRecover_TheStandbyOfTwo(t *testing.T) {
 
 // TestRecover_WhileAStandbyTakesASeat: the cluster that gave the seat is replaced before the standby has a log.
 func TestRecover_WhileAStandbyTakesASeat(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	for n := 1; ; n++ {
 		_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})

@@ -247,7 +247,7 @@ func TestRecover_BesideAnOlderArchive(t *testing.T) {
 // TestRecover_TwoGoneComeBack: the two that were declared gone have a quorum of the old cluster. They come back
 // together, and nobody writes to that cluster any more.
 func TestRecover_TwoGoneComeBack(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f, left, off := declaredGone(t)
 	now := f.Members(left).Cluster()
 	f.Return(off...)
@@ -264,7 +264,7 @@ func TestRecover_TwoGoneComeBack(t *testing.T) {
 // quorum of the old cluster, and are written to. When they meet the new one both go on, and say so, until the owner
 // decides.
 func TestRecover_OldOnesMeetFirst(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f, left, off := declaredGone(t)
 	f.Etcdctl(left, "put", "of", "the new one")
 	f.Split(left.Index)

@@ -35,7 +35,7 @@ func TestRecover_TryABackup(t *testing.T) {
 
 // TestRecover_AllCardsLost_AnOldBoardTurnsUp: the fleet was restored on other boards, which never knew the old ones.
 func TestRecover_AllCardsLost_AnOldBoardTurnsUp(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	r := tryBackup(t, 3, 1, nobodyGone)
 	boards.Vanish(r.real...)
 	r.Heal()

@@ -59,7 +59,7 @@ func TestRestore_FromAnotherFleetWithTheSameName(t *testing.T) {
 
 // The fleet's first snapshot stays its own through a rotation, a recovery and the loss of its card.
 func TestRestore_KnowsItsOwnOldSnapshot(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 1)
 	b := f.Board(1)
 	first := saveWithKey(f, b, "key")

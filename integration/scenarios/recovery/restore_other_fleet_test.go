@@ -21,6 +21,7 @@ func readSnapshot(t *testing.T, b *boards.Board, path string) []byte {
 
 // TestRestore_AnotherFleet gives a fleet the snapshot of another fleet with the same name, in each way that there is.
 func TestRestore_AnotherFleet(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	other, own := f.Board(1), f.Board(2)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, other)
@@ -56,7 +57,7 @@ func TestRestore_AnotherFleet(t *testing.T) {
 // TestRestore_AnotherFleet_Resumed: status suggests --resume to anyone who sees the unfinished restore, and that person
 // may not know whose keys it writes.
 func TestRestore_AnotherFleet_Resumed(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	h := newHalfway(t, 2, 1, 3000, 500)
 	h.Must(h.Caller, "agent", "snapshot", "save", ownersFile)
 	snapshot := readSnapshot(t, h.Caller, ownersFile)

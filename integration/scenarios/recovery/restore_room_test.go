@@ -46,7 +46,7 @@ func TestRestore_OutgrowsItsHistory(t *testing.T) {
 
 // TestLooseFile_Recovery has a file of 20 MB with one key, and a quota of 16 MiB.
 func TestLooseFile_Recovery(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	mustBeLarge := func(r *rollout.Rig, file string) {
 		if size, _ := strconv.Atoi(strings.TrimSpace(r.Must(r.Leader, "stat", "-c%s", file))); size < 16<<20 {
 			r.T.Fatalf("%s has only %d bytes", file, size)

@@ -74,7 +74,7 @@ func TestRestore_NewFleetFromAFile(t *testing.T) {
 // TestRestore_FromHistoryBeyondTheQuota: the deleted keys and their copies do not fit together, so the boards drop the
 // history that the restore reads from.
 func TestRestore_FromHistoryBeyondTheQuota(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	const keys = 15
 	f := fleet.New(t, 1)
 	_, c := f.Found(fill.SmallQuota(1, 1))

@@ -50,7 +50,7 @@ func TestRestore_KeepsWritesMadeWhileItRuns(t *testing.T) {
 
 // TestSalvage_NeedsLessMemoryThanTheData: neither the command nor the agent holds the 131 MB that they list.
 func TestSalvage_NeedsLessMemoryThanTheData(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	const keys, size, limitMB = 1310, 100_000, 100
 	f := fleet.New(t, 1)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})

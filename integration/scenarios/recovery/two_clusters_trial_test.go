@@ -126,7 +126,7 @@ func TestTwoClusters_ATrialAndAStandbyFromTheVersionBefore(t *testing.T) {
 // TestTwoClusters_TheHoldOutlivesAPowerCut: the recovery has named the voters as gone, so only the hold protects them.
 // The owner then chooses the restored cluster, and the last voter and the standby follow by themselves.
 func TestTwoClusters_TheHoldOutlivesAPowerCut(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	r := tryBackup(t, 4, 0, func(c fleet.Roles) []string { return namedGone(c.Voters) })
 	r.Heal()
 	r.mustHoldAgain()

@@ -71,7 +71,7 @@ func TestEtcdVersion_StoredData(t *testing.T) {
 
 // The standby's agent is linked to call its etcd 3.6, which the real server then checks against the cluster.
 func TestEtcdVersion_OlderStandbyIsNoSpare(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	path := filepath.Join(t.TempDir(), "agent")
 	if err := fleet.BuildTo(path, "muster/cmd/agent", nil, "-ldflags",
 		"-X go.etcd.io/etcd/api/v3/version.Version=3.6.0"); err != nil {

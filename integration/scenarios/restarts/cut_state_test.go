@@ -44,6 +44,7 @@ func statOn(b *boards.Board, name string) (s syscall.Stat_t) {
 
 // The state directory has a disk of its own, so that its syncs save nothing on the medium.
 func TestCut_AroundACopyToTheMedium(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	b := f.Board(1)
 	b.PowerCut()
@@ -107,6 +108,7 @@ func TestCut_AroundACopyToTheMedium(t *testing.T) {
 }
 
 func TestPowerCut_DuringASaveToAFile(t *testing.T) {
+	testtier.Long(t)
 	const file = "/var/lib/lab.db"
 	f := fleet.New(t, 1)
 	b := f.Board(1)
@@ -145,6 +147,7 @@ func TestPowerCut_DuringASaveToAFile(t *testing.T) {
 }
 
 func TestCut_AfterTheProxyHasKeptItsState(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 2)
 	f.Board(2).PowerCut()
 	f.Board(2).GiveCard()
@@ -210,7 +213,7 @@ func TestCut_AroundADefragmentation(t *testing.T) {
 // TestCut_AfterRequestsToTheFleet cuts the power of all boards right after each request, and repeats no command. The
 // board that took the request comes back first, so that no other can tell it.
 func TestCut_AfterRequestsToTheFleet(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	r := &rollout.Rig{Fleet: fleet.New(t, 5, boards.Cards())}
 	r.Profile, r.Roles = r.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3, Quota: "16MiB"})
 	f, on := r.Fleet, r.Boards()

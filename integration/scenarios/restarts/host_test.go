@@ -37,7 +37,7 @@ func proxyOn(t *testing.T, b *boards.Board, asked *atomic.Int32) {
 }
 
 func TestHost_Environment(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	const proxy, private = "http://127.0.0.1:3128", "not-to-be-shown"
 	proxies := []string{"HTTP_PROXY=" + proxy, "https_proxy=" + proxy, "ALL_PROXY=" + proxy}
 	variables := append(slices.Clip(proxies), "ETCD_QUOTA_BACKEND_BYTES=1", "ETCD_ROOT_PASSWORD="+private,
@@ -197,7 +197,7 @@ func TestHost_Names(t *testing.T) {
 
 // TestHost_RequestLimits raises etcd's limits, and then sets the least size that a profile allows.
 func TestHost_RequestLimits(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 2)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1,
 		Etcd: []string{"max_request_size: 8MiB", "max_txn_ops: 300"}})

@@ -155,7 +155,7 @@ func (f *retiming) mustRerunOneByOne(logged []int, begin time.Time) {
 // TestRestartAsked_RaftTimingOfASlowDisk has a voter come back on a slow disk, while a client writes: the fleet gets a
 // raft timing that suits the disk, and each member's etcd restarts alone, with the restart lock.
 func TestRestartAsked_RaftTimingOfASlowDisk(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	limits := testtier.Timed(t)
 	f := newRetiming(t)
 	w := f.Write(f.Voters...)

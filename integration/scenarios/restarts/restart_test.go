@@ -54,7 +54,7 @@ func TestRestart_PowerCutOfAllAndReturnInAnyOrder(t *testing.T) {
 // TestRestart_BesideADeadVoterInALargeFleet: the others vouch for the dead one until gossip buries it. A voter that
 // believed them would wait for a quorum that needs this very voter.
 func TestRestart_BesideADeadVoterInALargeFleet(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, fleet.Large)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: fleet.Large, Voters: 3})
 	dead, back := c.Followers[0], c.Followers[1]
@@ -91,6 +91,7 @@ func TestRestart_JoinAgainChangesNothing(t *testing.T) {
 }
 
 func TestRestart_AgentKilled(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	agents := f.Join(fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3,
 		Seeds: []string{f.Board(1).Address()}}.YAML(), f.Boards()...)

@@ -107,6 +107,7 @@ func TestIdleFleetIsSilent(t *testing.T) {
 // TestHostNameThatIsSetLater renames a founder. Everybody calls it by its new name from then on, and so does etcd once
 // its member has started again.
 func TestHostNameThatIsSetLater(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	b := c.Followers[0]

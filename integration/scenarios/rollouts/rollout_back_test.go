@@ -96,7 +96,7 @@ func TestRollout_LastVoterLosesItsCable(t *testing.T) {
 
 // TestRollout_WayBackKeepsAnOutgrownQuota: the edition really fails on the last standby, after the data has grown.
 func TestRollout_WayBackKeepsAnOutgrownQuota(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	r := rollout.New(t, 5, func(p *fleet.Profile) { littleRoom(p); p.ReplaceAfter = fleet.ReplaceAfter })
 	first := r.Canary()
 	last := fleet.Without(r.Standbys, first)[0]

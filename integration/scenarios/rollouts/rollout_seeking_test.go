@@ -12,7 +12,7 @@ import (
 // TestRollout_AloneAfterAPowerCut: boards under `join --foreground` that are on long before their switch keep the
 // fleet's seeds and mDNS.
 func TestRollout_AloneAfterAPowerCut(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	r := rollout.New(t, 3, nil)
 	quiet := r.Profile
 	quiet.NoMDNS, quiet.Seeds = true, []string{r.Leader.Address()}

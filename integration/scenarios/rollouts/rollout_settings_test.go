@@ -50,6 +50,7 @@ func mustHaveRoom(r *rollout.Rig, on ...*boards.Board) {
 
 // TestRollout_ReFlashedCard: its file has a quota that the data has outgrown.
 func TestRollout_ReFlashedCard(t *testing.T) {
+	testtier.Long(t)
 	r := rollout.New(t, 3, littleRoom)
 	r.Apply(r.Leader, roomy(r), 0, nil)
 	outgrow(r)
@@ -113,7 +114,7 @@ func TestRollout_BackKeepsEdits(t *testing.T) {
 
 // TestRollout_JoinWithoutAQuorum: with the edition, boards that have moved do not find each other.
 func TestRollout_JoinWithoutAQuorum(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	r := rollout.New(t, 3, nil)
 	blind := r.With("max_txn_ops: 500")
 	blind.NoMDNS, blind.Seeds = true, []string{r.Leader.Address()}

@@ -71,7 +71,7 @@ func shortTimeout(p *fleet.Profile) { p.RolloutTimeout = 20 * time.Second }
 
 // TestRollout_SettingFails moves the local endpoint to a port that is taken on some boards.
 func TestRollout_SettingFails(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	limits := testtier.Timed(t)
 	const moved = "local_endpoint: 127.0.0.1:4001"
 	t.Run("on the first board", func(t *testing.T) {
@@ -136,7 +136,7 @@ func TestRollout_SettingFails(t *testing.T) {
 // TestRollout_CutOff: a board that loses its network with the new settings goes back without a quorum,
 // and tries again when the network is back. A second miss fails the edition.
 func TestRollout_CutOff(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	limits := testtier.Timed(t)
 	r := rollout.New(t, 5, func(p *fleet.Profile) { p.HealthyFor, p.RolloutTimeout = 25*time.Second, 20*time.Second })
 	canary, w := r.Canary(), r.Write(r.Voters...)
@@ -220,7 +220,7 @@ func TestRollout_QuotaOfAFullDatabase(t *testing.T) {
 
 // TestRollout_Differences: status and doctor name every key in which a board differs, and a file that is not in force.
 func TestRollout_Differences(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	r := rollout.New(t, 4, nil)
 	odd, other := r.Standbys[0], r.Profile
 	other.Quota, other.BackupEvery = "64MiB", time.Hour

@@ -117,7 +117,7 @@ func TestForget_ForgottenVoterReturnsAndTwoLeaveInARow(t *testing.T) {
 }
 
 func TestEject_ListedAsLeftWhileItsMemberWorks(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	if err := fleet.Build("etcd", "go.etcd.io/etcd/server/v3"); err != nil {
 		t.Fatal(err)

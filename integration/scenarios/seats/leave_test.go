@@ -102,6 +102,7 @@ func TestLeave_OneAfterTheOther(t *testing.T) {
 }
 
 func TestLeave_RefusedForTheQuorum(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	before := f.Members(c.Leader)
@@ -129,7 +130,7 @@ func TestLeave_RefusedForTheOnlyVoter(t *testing.T) {
 
 // TestLeave_RefusedOnceItHasTheLock: the board would take the rollout lock with it.
 func TestLeave_RefusedOnceItHasTheLock(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	r := rollout.New(t, 4, func(p *fleet.Profile) { p.HealthyFor = 15 * time.Second })
 	canary := r.Canary()
 	r.Apply(r.Leader, r.With("max_txn_ops: 500"), 0, nil, "--no-wait")

@@ -41,7 +41,7 @@ func TestSeatAdd_OneGrowsToThree(t *testing.T) {
 
 // TestSeatAdd_StewardLosesPower cuts the power of the one voter as soon as there is a learner beside it.
 func TestSeatAdd_StewardLosesPower(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 1})
 	id := f.Members(c.Leader).Cluster()

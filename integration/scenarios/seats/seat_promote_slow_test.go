@@ -68,7 +68,7 @@ func showsProgress(f *fleet.Fleet, slow, leader *boards.Board, role string) {
 }
 
 func TestSeatPromote_OverASlowLink(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	outgrowLog(f, c.Leader, 21)
@@ -88,7 +88,7 @@ func TestSeatPromote_OverASlowLink(t *testing.T) {
 // TestSeatPromote_AVoterNeedsTheWholeDatabase lets the copy last longer than a silent voter would keep its seat. The
 // power fails in the middle of it.
 func TestSeatPromote_AVoterNeedsTheWholeDatabase(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: fleet.ReplaceAfter})
 	before, slow, spare := f.Members(c.Leader), c.Followers[0], c.Standbys[0]
@@ -114,7 +114,7 @@ func TestSeatPromote_AVoterNeedsTheWholeDatabase(t *testing.T) {
 
 // TestSeatPromote_OntoASlowCard gives a seat to a board whose card takes 20 writes a second, while a client writes.
 func TestSeatPromote_OntoASlowCard(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.NewWithDisks(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	outgrowLog(f, c.Leader, 60)

@@ -43,7 +43,7 @@ func takesNewKeys(ctx context.Context, client *clientv3.Client) error {
 // TestSeatReplace_SmallStandby loses two voters in turn. The zones want the small standby for the first seat, and it is
 // the only standby for the second. Then the owner follows the hint.
 func TestSeatReplace_SmallStandby(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 5).Within(3 * time.Minute)
 	stays, small, large := f.Board(1), f.Board(4), f.Board(5)
 	limitAllBut(f, small)

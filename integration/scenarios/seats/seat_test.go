@@ -7,12 +7,10 @@ import (
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
-	"muster/internal/testtier"
 )
 
 // TestSeatPromote_OnlyInSync has a new board that the leader cannot send anything to: it stays a learner until it can.
 func TestSeatPromote_OnlyInSync(t *testing.T) {
-	testtier.Long(t)
 	f := fleet.New(t, 4)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3}, f.Pick(1, 2, 3)...)
 	w := f.Write(f.Pick(1, 2, 3)...)
@@ -34,7 +32,6 @@ func TestSeatPromote_OnlyInSync(t *testing.T) {
 
 // TestSeatStalled has the standby that is tried first unable to start etcd: another one gets the seat.
 func TestSeatStalled(t *testing.T) {
-	testtier.Long(t)
 	f := fleet.New(t, 5)
 	p := fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3}
 	_, c := f.Found(p)
@@ -66,7 +63,6 @@ const agreed = 70 * time.Second
 
 // TestSeatSurplus_FiveShrinkToThree lowers `voters` on all boards.
 func TestSeatSurplus_FiveShrinkToThree(t *testing.T) {
-	testtier.Long(t)
 	f := fleet.New(t, 5)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 5})
 	id := f.Members(c.Leader).Cluster()
@@ -84,7 +80,6 @@ func TestSeatSurplus_FiveShrinkToThree(t *testing.T) {
 
 // TestSeatBetter_ByTheProfile excludes a voter by all profiles: the standby gets its seat, and it stands by.
 func TestSeatBetter_ByTheProfile(t *testing.T) {
-	testtier.Long(t)
 	f := fleet.New(t, 4)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	id, excluded := f.Members(c.Leader).Cluster(), c.Followers[0]

@@ -29,6 +29,7 @@ func marginIs(text string) outside.Condition {
 
 // TestZones_EachLosesItsPower replaces no voter, so only an election can bring writes back.
 func TestZones_EachLosesItsPower(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 6)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 6, Voters: 3,
 		Zones: "{left: [board1, board2], right: [board3, board4], desk: ['*']}"})

@@ -115,6 +115,7 @@ func TestAccessControl_ReturnsWhileAVoterIsDead(t *testing.T) {
 }
 
 func TestAccessControl_EnablingItWithEtcdctlIsAChoice(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	b := f.Board(1)
 	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
@@ -143,6 +144,7 @@ func TestAccessControl_EnablingItWithEtcdctlIsAChoice(t *testing.T) {
 }
 
 func TestCertificate_ChangingTheRoleKeepsTheGateway(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	b := f.Board(1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
@@ -210,6 +212,7 @@ func TestAccessControl_OffOutlastsLeadersAndRecoveries(t *testing.T) {
 
 // After the loss of all cards the same secret gives the same CA, and nobody has the list of revoked certificates.
 func TestAccessControl_NewClusterGivesOldCertificatesNoKeys(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	b := f.Board(1)
 	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
@@ -230,6 +233,7 @@ func TestAccessControl_NewClusterGivesOldCertificatesNoKeys(t *testing.T) {
 
 // Nobody has root's password, so access control without TLS would lock everyone out for good.
 func TestAccessControl_FollowsTLS(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 4)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	b := c.Leader
@@ -257,6 +261,7 @@ func TestAccessControl_FollowsTLS(t *testing.T) {
 }
 
 func TestRevoke_NamesAVoterThatIsCutOff(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	cutOff := c.Followers[0]

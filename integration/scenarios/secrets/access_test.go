@@ -10,11 +10,13 @@ import (
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/diagnosis"
+	"muster/internal/testtier"
 )
 
 // TestAccessControl_WithoutTLS has nothing by which an agent could prove who it is: every board says so, until the
 // owner switches access control off.
 func TestAccessControl_WithoutTLS(t *testing.T) {
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, NoTLS: true})
 	f.Etcdctl(c.Leader, "user", "add", "root:secret")

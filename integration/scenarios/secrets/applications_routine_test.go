@@ -15,6 +15,7 @@ import (
 // TestApplications_RoutineWork is the short form of `make applications`: plain etcd clients on every board keep their
 // logins, leases, locks and watches through Muster's own work.
 func TestApplications_RoutineWork(t *testing.T) {
+	testtier.Long(t)
 	testtier.Timed(t) // for the leases of the applications
 	r := &rollout.Rig{Fleet: fleet.New(t, 4)}
 	r.Profile, r.Roles = r.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, Quota: "32MiB",

@@ -62,7 +62,7 @@ func TestExpel_Thief(t *testing.T) {
 // TestExpel_AgainWithApplications expels one board three times: as a standby, once it has left, and once it is forgotten.
 // That is how an owner has PostgreSQL's passwords replaced after an expulsion that did not do so.
 func TestExpel_AgainWithApplications(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	via, lost := c.Leader, c.Standbys[0]

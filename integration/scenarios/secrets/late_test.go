@@ -37,7 +37,7 @@ func TestLate_BlankBoardsWithTheFirstProfile(t *testing.T) {
 // TestLate_StandbyThatWasOff leaves a standby behind, after two minutes. It has the former secret on its disk, and
 // hears no beacons: the profile does without multicast.
 func TestLate_StandbyThatWasOff(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 4)
 	seeds := []string{f.Board(1).Address(), f.Board(2).Address(), f.Board(3).Address()}
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, NoMDNS: true, Seeds: seeds})

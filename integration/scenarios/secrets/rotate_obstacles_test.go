@@ -79,7 +79,7 @@ func TestExpel_VoterLostDuringRotation(t *testing.T) {
 // TestRotate_FullDiskUnderARunningVoter fills a disk on which etcd goes on in its preallocated files, so that the board
 // notices only when it stores the new secret.
 func TestRotate_FullDiskUnderARunningVoter(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.NewWithDisks(t, 3)
 	_, c := f.Found(fleet.ThreeVoters)
 	full := c.Followers[0]
@@ -94,6 +94,7 @@ func TestRotate_FullDiskUnderARunningVoter(t *testing.T) {
 // TestRotate_WithoutBoardsThatLeft: neither a board that has left and is on, nor one that is off and forgotten, delays a
 // rotation by the two minutes that an offline standby gets.
 func TestRotate_WithoutBoardsThatLeft(t *testing.T) {
+	testtier.Extended(t)
 	f := fleet.New(t, 5)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
 	for _, b := range c.Standbys {

@@ -103,7 +103,7 @@ func TestRotate_PowerCutBetweenPhases(t *testing.T) {
 
 // TestRotate_NamesTheCertificatesThatEnd follows doctor's advice between the two steps of a rotation.
 func TestRotate_NamesTheCertificatesThatEnd(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	r := rollout.New(t, 2, func(p *fleet.Profile) { p.Voters = 1 })
 	other := r.Standbys[0]
 	for _, name := range []string{"laptop", "phone", "unused"} {

@@ -8,6 +8,7 @@ import (
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/scenarios/internal/diagnosis"
+	"muster/internal/testtier"
 )
 
 // mountStick mounts a disk of its own at dir. A tmpfs would not count as an external medium.
@@ -20,6 +21,7 @@ func mountStick(t *testing.T, f *fleet.Fleet, b *boards.Board, dir string) {
 
 // The data has its own disk, so the empty mount point is on another file system: the root card.
 func TestSnapshots_OwnDiskAndNoStick(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	b := f.Board(1)
 	b.PowerCut()
@@ -51,6 +53,7 @@ mount "$disk"p2 /mnt`
 
 // A folder that is lost together with the board's data keeps getting copies, but they do not count as external.
 func TestSnapshots_LocalMedium(t *testing.T) {
+	testtier.Extended(t)
 	boards.Require(t, map[string]string{"mkfs.ext4": "e2fsprogs", "addpart": "util-linux"})
 	for place, mount := range map[string]string{"in memory": "mount -t tmpfs tmpfs /mnt", "on the same disk": twoPartitions} {
 		t.Run(place, func(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 // TestSnapshots_NoMedium: doctor reports a backup.to at which nothing is mounted. A stick that comes later gets the
 // newest snapshot although nothing was written since.
 func TestSnapshots_NoMedium(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, BackupTo: "/mnt/stick"})
 	b := f.Board(1)
@@ -76,7 +77,7 @@ func TestSnapshots_OneMediumIsEnough(t *testing.T) {
 
 // TestSnapshots_MediumHangs: writes to a frozen file system block in the kernel, and no signal ends them.
 func TestSnapshots_MediumHangs(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	boards.Require(t, map[string]string{"mkfs.ext4": "e2fsprogs", "fsfreeze": "util-linux"})
 	f := fleet.New(t, 1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, BackupTo: "/mnt", BackupEvery: 10 * time.Second})

@@ -13,7 +13,7 @@ import (
 
 // TestSnapshot_OnASlowCard: the card needs 9 s for the snapshot, and the only voter's log must not wait behind it.
 func TestSnapshot_OnASlowCard(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	limits := testtier.Timed(t)
 	f := fleet.New(t, 1)
 	b := f.Board(1)
@@ -37,7 +37,7 @@ func TestSnapshot_OnASlowCard(t *testing.T) {
 
 // TestSnapshots_OnlyStandbysRehearseUnasked: etcd's restore syncs the whole database at once, which would stall a member.
 func TestSnapshots_OnlyStandbysRehearseUnasked(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 2)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1, BackupEvery: 10 * time.Second})
 	w := f.Write(c.Leader)

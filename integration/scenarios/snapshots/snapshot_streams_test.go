@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"muster/integration/fleet"
+	"muster/internal/testtier"
 )
 
 // TestSnapshots_ThroughPipes: a snapshot leaves by standard output and comes back by standard input. Endless input and a
 // FIFO are refused.
 func TestSnapshots_ThroughPipes(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := c.Leader

@@ -12,6 +12,7 @@ import (
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // keepers wants verified snapshots on exactly these boards, and all boards to know of them.
@@ -62,6 +63,7 @@ func TestSnapshots_StandbysKeepThem(t *testing.T) {
 // TestSnapshots_BeforeANewerEtcd: a board whose data was written by an earlier minor version of etcd keeps a copy of
 // it, because the newer etcd may change it for good.
 func TestSnapshots_BeforeANewerEtcd(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := f.Board(1)
@@ -108,6 +110,7 @@ func TestSnapshots_OnRequest(t *testing.T) {
 
 // TestSnapshots_Rotten: the only snapshot of data that does not change rots on the card, and is replaced.
 func TestSnapshots_Rotten(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, BackupEvery: 10 * time.Second})
 	b := f.Board(1)

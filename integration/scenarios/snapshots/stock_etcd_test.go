@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"muster/integration/fleet"
+	"muster/internal/testtier"
 )
 
 // The steps of the manual need neither Muster nor the fleet's secret.
 func TestSnapshot_OpensWithStockEtcd(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 2)
 	for name, pkg := range map[string]string{"etcd": "go.etcd.io/etcd/server/v3", "etcdutl": "go.etcd.io/etcd/etcdutl/v3"} {
 		if err := fleet.Build(name, pkg); err != nil {
