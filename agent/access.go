@@ -30,7 +30,7 @@ const accessRecord peer.Record[control.AccessChoice] = "access"
 func (f *fleet) shareAccessChoice() {
 	if choice := f.issuer.Access(); choice != f.access.offered {
 		f.access.offered = choice
-		peer.Offer(f.router, accessRecord, choice)
+		f.router.Offer(accessRecord, choice)
 	}
 }
 

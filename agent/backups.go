@@ -13,9 +13,9 @@ const backupsRecord peer.Record[backup.Summary] = "backups"
 func (f *fleet) spreadBackups() {
 	summary, renewed, news := f.backups.Outgoing()
 	if renewed {
-		peer.Offer(f.router, backupsRecord, summary)
+		f.router.Offer(backupsRecord, summary)
 	}
 	if news {
-		peer.Announce(f.router, backupsRecord, summary, f.peers.list())
+		f.router.Announce(backupsRecord, summary, f.peers.list())
 	}
 }

@@ -81,11 +81,11 @@ func (c *portReports) active(now time.Time) []bootstrap.Port {
 // also passes a link with a small MTU.
 func (f *fleet) reportBlockedPorts(s bootstrap.State) {
 	for board, m := range f.admissions.due(s.Now, bootstrap.Admissions(s)) {
-		peer.Post(f.router, board, admittedPorts, m)
+		f.router.Post(board, admittedPorts, m)
 	}
 	for board, m := range f.portReports.due(s.Now, bootstrap.Unreachable(s)) {
 		if slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool { return p.ID == board && p.Alive }) {
-			peer.Post(f.router, board, unreachedPorts, m)
+			f.router.Post(board, unreachedPorts, m)
 		}
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"muster/agent/endpoint"
 	"muster/agent/internal/etcdconfig"
 	"muster/agent/internal/monitor"
-	"muster/agent/internal/peer"
 	"muster/bootstrap/etcd"
 	"muster/discovery"
 	"muster/profiles"
@@ -89,7 +88,7 @@ func (f *fleet) renew(b *board) error {
 		Endpoints: applicationEndpoints(f.endpoint, f.monitor.Read().Members)})
 	// A command may list the certificates before the next state exchange, as an expulsion right after a rotation does.
 	if known, _ := f.issuer.Known(); !slices.Equal(known, before) {
-		peer.Announce(f.router, certificatesRecord, known, b.state.Peers)
+		f.router.Announce(certificatesRecord, known, b.state.Peers)
 	}
 	return nil
 }

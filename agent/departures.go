@@ -52,7 +52,7 @@ func (f *fleet) announceDepartures(next bootstrap.Departures, to []bootstrap.Pee
 	before := f.departures.Read()
 	news := slices.DeleteFunc(slices.Clone(next), func(d bootstrap.Departure) bool { return d == before.Of(d.Board) })
 	if len(news) > 0 {
-		peer.Announce(f.router, departuresRecord, news, to)
+		f.router.Announce(departuresRecord, news, to)
 	}
 	f.departures.Set(next)
 }

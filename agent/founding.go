@@ -245,13 +245,13 @@ func (ag *agreement) send(m founding.Message) {
 	if m.Type == founding.TypeChosen {
 		out.Certificates = ag.certificates
 	}
-	peer.Post(ag.router, m.To, foundingMessages, out)
+	ag.router.Post(m.To, foundingMessages, out)
 }
 
 // share offers the plan in gossip's state exchange.
 func (ag *agreement) share() {
 	if p := ag.machine.Chosen(); p != nil {
-		peer.SharePlan(ag.router, *p)
+		ag.router.SharePlan(*p)
 	}
 }
 

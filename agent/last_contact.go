@@ -47,7 +47,7 @@ func earlierTellers(s bootstrap.State, since time.Time) (n int) {
 
 func (a *Agent) tellReturnedBoards() {
 	for board, since := range a.reports.away.ended(a.board.state) {
-		peer.Post(&a.router, board, missedFor, time.Since(since).Seconds())
+		a.router.Post(board, missedFor, time.Since(since).Seconds())
 	}
 }
 

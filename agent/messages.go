@@ -9,7 +9,6 @@ import (
 	"muster/agent/internal/backup"
 	"muster/agent/internal/databasewatch"
 	"muster/agent/internal/lostwrites"
-	"muster/agent/internal/peer"
 	"muster/agent/internal/rollouts"
 	"muster/agent/internal/rotation"
 	"muster/bootstrap"
@@ -22,33 +21,33 @@ import (
 // packages register those that run beside the loop.
 func (a *Agent) route() {
 	r := &a.router
-	peer.Handle(r, foundingMessages, func(from string, m foundingMessage) {
+	r.Handle(foundingMessages, func(from string, m foundingMessage) {
 		a.hearCertificates(m.Certificates)
 		a.fleet.agree.receive(from, m.Message)
 	})
-	peer.Serve(r, api.PeerQueries, func(from string, m api.PeerQuery) {
+	r.Serve(api.PeerQueries, func(from string, m api.PeerQuery) {
 		a.hearCertificates(m.Certificates) // before the answer acknowledges them
 		a.hearAccessChoice(m.Access)
 		a.server.Answer(from, m)
 	})
-	peer.Handle(r, witnessQuestions, a.answerAsWitness)
-	peer.Handle(r, witnessAnswers, a.receiveWitnessAnswer)
-	peer.Handle(r, unreachedPorts, func(from string, p []bootstrap.Port) {
+	r.Handle(witnessQuestions, a.answerAsWitness)
+	r.Handle(witnessAnswers, a.receiveWitnessAnswer)
+	r.Handle(unreachedPorts, func(from string, p []bootstrap.Port) {
 		a.fleet.portReports.hear(time.Now(), from, p)
 	})
-	peer.Handle(r, admittedPorts, func(from string, p []bootstrap.Port) { a.fleet.admissions.hear(time.Now(), from, p) })
-	peer.Handle(r, missedFor, a.hearMissed)
-	peer.Handle(r, alert.Attempts, func(from string, m alert.Attempt) { a.fleet.pinger.Hear(from, m) })
-	peer.Handle(r, databasewatch.Messages, func(from string, m databasewatch.Message) { a.fleet.database.Hear(from, m) })
-	peer.Handle(r, rollouts.Messages, a.rollouts.Hear)
+	r.Handle(admittedPorts, func(from string, p []bootstrap.Port) { a.fleet.admissions.hear(time.Now(), from, p) })
+	r.Handle(missedFor, a.hearMissed)
+	r.Handle(alert.Attempts, func(from string, m alert.Attempt) { a.fleet.pinger.Hear(from, m) })
+	r.Handle(databasewatch.Messages, func(from string, m databasewatch.Message) { a.fleet.database.Hear(from, m) })
+	r.Handle(rollouts.Messages, a.rollouts.Hear)
 	rotation.Route(r, func() (*rotation.Rotator, rotation.Board) { return a.fleet.rotator, a.board.forRotation() })
 
-	peer.Follow(r, certificatesRecord, a.hearCertificates)
-	peer.Follow(r, accessRecord, a.hearAccessChoice)
-	peer.Follow(r, lostwrites.Record, a.ledger.Merge)
-	peer.Follow(r, backupsRecord, func(m backup.Summary) { a.fleet.backups.Hear(m) })
-	peer.Follow(r, departuresRecord, func(d bootstrap.Departures) { a.fleet.departures.Merge(d) })
-	peer.FollowPlan(r, func(p founding.Plan) { a.fleet.agree.receivePlan(p) })
+	r.Follow(certificatesRecord, a.hearCertificates)
+	r.Follow(accessRecord, a.hearAccessChoice)
+	r.Follow(lostwrites.Record, a.ledger.Merge)
+	r.Follow(backupsRecord, func(m backup.Summary) { a.fleet.backups.Hear(m) })
+	r.Follow(departuresRecord, func(d bootstrap.Departures) { a.fleet.departures.Merge(d) })
+	r.FollowPlan(func(p founding.Plan) { a.fleet.agree.receivePlan(p) })
 }
 
 func (a *Agent) handleMessage(in discovery.Message) {

@@ -31,7 +31,7 @@ func TestReportsComeWithoutControlCharacters(t *testing.T) {
 	}
 	var m api.PeerQuery
 	var r peer.Router
-	peer.Handle(&r, api.PeerQueries, func(_ string, got api.PeerQuery) { m = got })
+	r.Handle(api.PeerQueries, func(_ string, got api.PeerQuery) { m = got })
 	if err := r.Receive(discovery.Message{Payload: sent}); err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestMessagesKeepTheirBytes(t *testing.T) {
 func newsOf[T any](name peer.Record[T]) peer.Kind[T] { return peer.Named[T](string(name)) }
 
 func mirror[T any](r *peer.Router, name peer.Record[T]) {
-	peer.Follow(r, name, func(heard T) { peer.Offer(r, name, heard) })
+	r.Follow(name, func(heard T) { r.Offer(name, heard) })
 }
 
 func TestSharedStateKeepsItsBytes(t *testing.T) {
@@ -87,9 +87,9 @@ func TestSharedStateKeepsItsBytes(t *testing.T) {
 		mirror(r, lostwrites.Record)
 		mirror(r, backupsRecord)
 		mirror(r, departuresRecord)
-		peer.FollowPlan(r, func(p founding.Plan) { peer.SharePlan(r, p) })
-		peer.Offer(r, lostwrites.Record, bootstrap.Ledger{})
-		peer.Offer(r, departuresRecord, nil)
+		r.FollowPlan(func(p founding.Plan) { r.SharePlan(p) })
+		r.Offer(lostwrites.Record, bootstrap.Ledger{})
+		r.Offer(departuresRecord, nil)
 		if err := r.Receive(discovery.Message{Payload: []byte(want), Shared: true}); err != nil || len(sent) != 1 {
 			t.Fatalf("shared %d times: %v", len(sent), err)
 		}

@@ -54,7 +54,7 @@ func (w *witness) askWitnesses(s bootstrap.State, f *fleet) {
 			continue
 		}
 		w.asked[board] = s.Now
-		peer.Post(f.router, board, witnessQuestions, struct{}{})
+		f.router.Post(board, witnessQuestions, struct{}{})
 	}
 }
 
@@ -65,7 +65,7 @@ func (a *Agent) answerAsWitness(to string, _ struct{}) {
 		seen := a.fleet.monitor.Revision()
 		answer.Seen = bootstrap.RevisionRead{Revision: seen.Number, Cluster: seen.Cluster}
 	}
-	peer.Post(&a.router, to, witnessAnswers, witnessAnswer{answer, a.ledger.Read()})
+	a.router.Post(to, witnessAnswers, witnessAnswer{answer, a.ledger.Read()})
 }
 
 func (a *Agent) receiveWitnessAnswer(from string, m witnessAnswer) {

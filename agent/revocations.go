@@ -14,7 +14,7 @@ func (f *fleet) applyRevocations(child *supervisor.Etcd) {
 	child.CutRevoked(refused)
 	if f.peers.gossip != nil && !slices.Equal(known, f.agree.certificates) {
 		f.agree.certificates = known
-		peer.Offer(f.router, certificatesRecord, known)
+		f.router.Offer(certificatesRecord, known)
 	}
 }
 

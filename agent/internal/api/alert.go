@@ -4,7 +4,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/internal/alert"
-	"muster/agent/internal/peer"
 	"muster/profiles"
 )
 
@@ -18,7 +17,7 @@ func (s *Server) NewPinger(p *profiles.Profile, log zerolog.Logger) *alert.Pinge
 			return v != nil && v.State.Etcd.Leader
 		},
 		Status: s.Status,
-		Tell:   func(board string, a alert.Attempt) { peer.Post(s.router, board, alert.Attempts, a) },
+		Tell:   func(board string, a alert.Attempt) { s.router.Post(board, alert.Attempts, a) },
 		Log:    log,
 	})
 }

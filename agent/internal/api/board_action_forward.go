@@ -107,7 +107,7 @@ func (s *Server) forwardAction(ctx context.Context, v *View, m actionMessage, li
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	m.Number = rand.Uint64()
-	answer, err := peer.Call(ctx, s.router, to.ID, boardActions, m)
+	answer, err := s.router.Call(ctx, to.ID, boardActions, m)
 	switch {
 	case err != nil:
 		return m, fmt.Errorf("cannot forward the request to %s: %w", names[to.ID], err)
@@ -130,7 +130,7 @@ func (s *Server) serveAction(to string, m actionMessage) {
 	} else if err != nil {
 		answer.Failure = err.Error()
 	}
-	peer.Post(s.router, to, boardActions, answer)
+	s.router.Post(to, boardActions, answer)
 }
 
 func (s *Server) answerAction(ctx context.Context, m actionMessage) (compressedState []byte, err error) {

@@ -66,7 +66,7 @@ func (s *Server) Dossier(ctx context.Context, board string) (d control.Dossier, 
 }
 
 func (s *Server) fetchBugReport(ctx context.Context, board string) (json.RawMessage, error) {
-	m, err := peer.Call(ctx, s.router, board, bugReports, bugReportMessage{Number: rand.Uint64()})
+	m, err := s.router.Call(ctx, board, bugReports, bugReportMessage{Number: rand.Uint64()})
 	if m.Failure != "" {
 		return nil, errors.New(quote.Printable(m.Failure))
 	}
@@ -92,10 +92,10 @@ func (s *Server) serveBugReport(to string, m bugReportMessage) {
 		m.Dossier, m.Gzip = nil, compress(m.Dossier)
 	}
 	if err == nil {
-		err = peer.Send(s.router, to, bugReports, m)
+		err = s.router.Send(to, bugReports, m)
 	}
 	if err != nil {
-		peer.Post(s.router, to, bugReports, bugReportMessage{Number: m.Number, Failure: err.Error()})
+		s.router.Post(to, bugReports, bugReportMessage{Number: m.Number, Failure: err.Error()})
 	}
 }
 

@@ -63,7 +63,7 @@ func (s *Server) Logs(ctx context.Context, q control.LogQuery) (page control.Log
 	}
 	ctx, cancel := context.WithTimeout(ctx, logTimeout)
 	defer cancel()
-	m, err := peer.Call(ctx, s.router, q.Board, logMessages, logMessage{Number: rand.Uint64(), Query: q})
+	m, err := s.router.Call(ctx, q.Board, logMessages, logMessage{Number: rand.Uint64(), Query: q})
 	// The version alone does not tell, because a build from the source has that of the release before it.
 	if errors.Is(err, peer.ErrUnanswered) && v.State.Peers[i].Version == lastWithoutLogs && q.After.Run == "" {
 		return page, problem.NoLogs.Refuses("that board runs Muster " + lastWithoutLogs + ", which does not serve its log").Err()
@@ -92,9 +92,9 @@ func (s *Server) serveLog(to string, m logMessage) {
 	page, err := s.ownLog(m.Query)
 	if err == nil {
 		document, _ := json.Marshal(page) // its lines are valid JSON
-		err = peer.Send(s.router, to, logMessages, logMessage{Number: m.Number, Gzip: compress(document)})
+		err = s.router.Send(to, logMessages, logMessage{Number: m.Number, Gzip: compress(document)})
 	}
 	if err != nil {
-		peer.Post(s.router, to, logMessages, logMessage{Number: m.Number, Failure: err.Error()})
+		s.router.Post(to, logMessages, logMessage{Number: m.Number, Failure: err.Error()})
 	}
 }

@@ -56,7 +56,7 @@ func (s *Server) Answer(to string, q PeerQuery) {
 			kind = kind.ByDatagram()
 		}
 		a.Consult, a.Number = queryAnswer, q.Number
-		peer.Post(s.router, to, kind, a)
+		s.router.Post(to, kind, a)
 	}
 	refuse := func(p problem.Problem) { reply(PeerQuery{Refusal: new(p.Text()), Refused: p.Fields()}) }
 	request := func(o Request) {
@@ -113,7 +113,7 @@ func (s *Server) forwardQuery(ctx context.Context, to string, q PeerQuery, limit
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	q.Consult, q.Number = queryAsk, rand.Uint64()
-	a, err := peer.Call(ctx, s.router, to, PeerQueries, q)
+	a, err := s.router.Call(ctx, to, PeerQueries, q)
 	if a.Refusal == nil {
 		return a, errors.Join(errUnanswered, err)
 	}
@@ -136,7 +136,7 @@ func (s *Server) queryAll(ctx context.Context, q PeerQuery,
 	var asking sync.WaitGroup
 	for _, board := range slices.Compact(slices.Sorted(slices.Values(boards))) {
 		if slices.ContainsFunc(peers, func(p bootstrap.Peer) bool { return p.ID == board && p.Left }) {
-			peer.Post(s.router, board, PeerQueries, q)
+			s.router.Post(board, PeerQueries, q)
 			continue
 		}
 		asking.Go(func() {
@@ -158,7 +158,7 @@ func (s *Server) queryAll(ctx context.Context, q PeerQuery,
 // askReport returns a board's report, or nil.
 func (s *Server) askReport(ctx context.Context, board string, q PeerQuery) *control.Report {
 	asked := time.Now()
-	a, _ := peer.Call(ctx, s.router, board, PeerQueries, q) // the board is listed as silent
+	a, _ := s.router.Call(ctx, board, PeerQueries, q) // the board is listed as silent
 	if r := a.Report; r != nil {
 		// Assume that the board read its clock halfway through the round trip.
 		r.Board, r.Ahead = board, r.Clock.Sub(asked.Add(time.Since(asked)/2)).Round(100*time.Millisecond).Seconds()

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"muster/agent/internal/peer"
 	"muster/agent/internal/peer/peertest"
 	"muster/discovery"
 	"muster/internal/problem"
@@ -14,7 +13,7 @@ import (
 // amid gives a server living boards. others gets each question to one of them, and may answer in any board's name.
 func amid(s *Server, living []string, others func(to string, datagram bool, answer func(string, PeerQuery))) {
 	go func() { <-s.RollCalls <- living }()
-	peer.Serve(s.router, PeerQueries, s.Answer)
+	s.router.Serve(PeerQueries, s.Answer)
 	s.router.Connect(peertest.Link(func(to string, payload []byte, datagram bool) error {
 		var q PeerQuery
 		err := json.Unmarshal(payload, &q)

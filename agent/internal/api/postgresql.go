@@ -8,7 +8,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/internal/databasewatch"
-	"muster/agent/internal/peer"
 	"muster/agent/postgresql/decision"
 	"muster/bootstrap"
 )
@@ -23,7 +22,7 @@ func (s *Server) NewDatabaseWatch(ownsHost bool, log zerolog.Logger) *databasewa
 			}
 			return databasewatch.Surroundings{Fleet: v.databaseFleet(), Target: v.Target, Password: v.Issuer.KeptPassword}, true
 		},
-		Tell:     func(board string, m databasewatch.Message) { peer.Post(s.router, board, databasewatch.Messages, m) },
+		Tell:     func(board string, m databasewatch.Message) { s.router.Post(board, databasewatch.Messages, m) },
 		OwnsHost: ownsHost,
 		Log:      log,
 	})

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"muster/agent/control"
-	"muster/agent/internal/peer"
 	"muster/agent/internal/probe"
 	"muster/agent/internal/wake"
 	"muster/bootstrap"
@@ -109,7 +108,7 @@ func (v *View) WithConnectivity(reports []control.Report, silent []string, own c
 func (s *Server) askConnectivity(ctx context.Context, board string, q PeerQuery) (r *control.Report,
 	connectivity *control.Connectivity) {
 	again := PeerQuery{Consult: queryProbe, Number: q.Number}
-	probed, forget := peer.Expect(s.router, board, PeerQueries, again)
+	probed, forget := s.router.Expect(board, PeerQueries, again)
 	defer forget()
 	reported := make(chan *control.Report, 1)
 	go func() { reported <- s.askReport(ctx, board, q) }()
@@ -124,7 +123,7 @@ func (s *Server) askConnectivity(ctx context.Context, board string, q PeerQuery)
 			connectivity = a.Connectivity
 		case <-tick:
 			if r == nil {
-				peer.Post(s.router, board, PeerQueries.ByDatagram(), again)
+				s.router.Post(board, PeerQueries.ByDatagram(), again)
 			}
 		case <-ctx.Done():
 			return r, connectivity

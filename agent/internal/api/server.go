@@ -62,9 +62,9 @@ func NewServer(router *peer.Router) *Server {
 	s := &Server{router: router, decided: make(chan struct{}), Requests: make(chan Request),
 		Cancellations: make(chan Request), RollCalls: make(chan chan<- []string)}
 	s.transfers.Stage = s.stageUpload
-	peer.Serve(router, bugReports, s.serveBugReport)
-	peer.Serve(router, logMessages, s.serveLog)
-	peer.Serve(router, boardActions, s.serveAction)
+	router.Serve(bugReports, s.serveBugReport)
+	router.Serve(logMessages, s.serveLog)
+	router.Serve(boardActions, s.serveAction)
 	return s
 }
 

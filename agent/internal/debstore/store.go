@@ -51,7 +51,7 @@ type Store struct {
 func Open(dir string, router *peer.Router, changed func()) *Store {
 	s := &Store{dir: dir, router: router, changed: changed, timing: usualTiming, good: map[string]bool{}}
 	s.ctx, s.close = context.WithCancel(context.Background())
-	peer.Serve(router, pieces, s.serve)
+	router.Serve(pieces, s.serve)
 	return s
 }
 

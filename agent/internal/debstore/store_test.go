@@ -136,7 +136,7 @@ func TestPiecesKeepTheirBytes(t *testing.T) {
 	peertest.RoundTrip(t, pieces, `{"format":1,"parcel":{"sha256":"ab","offset":0,"want":16}}`,
 		`{"format":1,"parcel":{"sha256":"ab","offset":16,"data":"AQ=="}}`)
 	r, _ := peertest.Capture()
-	if err := peer.Send(r, "b", pieces, piece{Data: make([]byte, maxPiece)}); err != nil {
+	if err := r.Send("b", pieces, piece{Data: make([]byte, maxPiece)}); err != nil {
 		t.Errorf("the largest piece: %v", err)
 	}
 }

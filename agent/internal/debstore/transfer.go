@@ -57,7 +57,7 @@ func (s *Store) current() Plan {
 
 // serve answers a request. The other board asks again if the answer is lost.
 func (s *Store) serve(to string, p piece) {
-	_ = peer.Send(s.router, to, pieces, piece{SHA256: p.SHA256, Offset: p.Offset, Data: s.read(p)})
+	_ = s.router.Send(to, pieces, piece{SHA256: p.SHA256, Offset: p.Offset, Data: s.read(p)})
 }
 
 // read returns the bytes that another board wants, but only from the packages of the signed upgrade.
@@ -154,7 +154,7 @@ func (d *download) ask() []byte {
 	}
 	ctx, cancel := context.WithTimeout(d.ctx, d.store.timing.answer)
 	defer cancel()
-	p, err := peer.Call(ctx, d.store.router, d.source, pieces, piece{SHA256: d.of.SHA256, Offset: d.offset, Want: d.size})
+	p, err := d.store.router.Call(ctx, d.source, pieces, piece{SHA256: d.of.SHA256, Offset: d.offset, Want: d.size})
 	if errors.Is(err, peer.ErrUnanswered) {
 		d.size = max(d.size/2, minPiece)
 	}

@@ -20,9 +20,9 @@ type call struct {
 }
 
 // Serve registers the handler of a kind's questions, and passes the answers to their calls.
-func Serve[M Exchange](r *Router, k Kind[M], handle func(from string, question M)) {
-	handle = onWorkers(r, k, handle) // an answer must not wait for slow questions
-	Handle(r, k, func(from string, m M) {
+func (r *Router) Serve[M Exchange](k Kind[M], handle func(from string, question M)) {
+	handle = r.onWorkers(k, handle) // an answer must not wait for slow questions
+	r.Handle(k, func(from string, m M) {
 		if id, isAnswer := m.Call(); !isAnswer {
 			handle(from, m)
 		} else if waiting, open := r.calls.LoadAndDelete(call{k.tag(), from, id}); open {
@@ -32,10 +32,10 @@ func Serve[M Exchange](r *Router, k Kind[M], handle func(from string, question M
 }
 
 // Call sends a question once, and waits for the answer.
-func Call[M Exchange](ctx context.Context, r *Router, to string, k Kind[M], question M) (none M, err error) {
-	answer, forget := Expect(r, to, k, question)
+func (r *Router) Call[M Exchange](ctx context.Context, to string, k Kind[M], question M) (none M, err error) {
+	answer, forget := r.Expect(to, k, question)
 	defer forget()
-	for sent := post(r, to, k, question); err == nil; {
+	for sent := r.post(to, k, question); err == nil; {
 		select {
 		case m := <-answer:
 			return m, nil
@@ -48,7 +48,7 @@ func Call[M Exchange](ctx context.Context, r *Router, to string, k Kind[M], ques
 }
 
 // Expect returns the first answer to a question that the caller sends itself.
-func Expect[M Exchange](r *Router, from string, k Kind[M], question M) (answer <-chan M, forget func()) {
+func (r *Router) Expect[M Exchange](from string, k Kind[M], question M) (answer <-chan M, forget func()) {
 	id, _ := question.Call()
 	c, waiting := call{k.tag(), from, id}, make(chan M, 1)
 	r.calls.Store(c, waiting)

@@ -24,7 +24,7 @@ func TestRouting(t *testing.T) {
 	var r peer.Router
 	var got string
 	for _, k := range []peer.Kind[struct{}]{{Key: "a", Printable: true}, {Key: "a", Value: "x"}, {Key: "b", Value: "x"}} {
-		peer.Handle(&r, k, func(string, struct{}) { got = k.Key + k.Value })
+		r.Handle(k, func(string, struct{}) { got = k.Key + k.Value })
 	}
 	for payload, want := range map[string]string{
 		`{"format":1,"a":"x"}`:         "ax",
@@ -67,14 +67,14 @@ func TestCall(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var log bytes.Buffer
 			r := &peer.Router{Log: zerolog.New(&log)}
-			peer.Serve(r, k, func(string, text) {})
+			r.Serve(k, func(string, text) {})
 			r.Connect(peertest.Link(func(string, []byte, bool) error {
 				answer := discovery.Message{From: tt.from, Payload: fmt.Appendf(nil, `{"recall":"text","text":%q}`, tt.answer)}
 				return errors.Join(tt.link, r.Receive(answer), r.Receive(answer), r.Receive(answer))
 			}))
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			got, err := peer.Call(ctx, r, "b", k, text(tt.question))
+			got, err := r.Call(ctx, "b", k, text(tt.question))
 			lost := tt.want != nil && tt.want != peer.ErrUnanswered
 			if r.Disconnect(); !errors.Is(err, tt.want) || (got == "1!") != (err == nil) || (log.Len() > 0) != lost {
 				t.Errorf("%s: %q, %v; logged %q", name, got, err, &log)
@@ -128,7 +128,7 @@ func TestAnswerPassesSlowQuestions(t *testing.T) {
 				return r.Receive(discovery.Message{From: "b", Payload: fmt.Appendf(nil, `{"recall":"text","text":%q}`, m)})
 			}
 			begun := make(chan text, questions)
-			peer.Serve(r, k, func(_ string, q text) { begun <- q; <-t.Context().Done() })
+			r.Serve(k, func(_ string, q text) { begun <- q; <-t.Context().Done() })
 			r.Connect(peertest.Link(func(string, []byte, bool) error { return hear("1!") }))
 			for range questions {
 				_ = hear("2?")
@@ -136,7 +136,7 @@ func TestAnswerPassesSlowQuestions(t *testing.T) {
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			if _, err := peer.Call(ctx, r, "b", k, "1?"); err != nil || len(begun) != k.Workers {
+			if _, err := r.Call(ctx, "b", k, "1?"); err != nil || len(begun) != k.Workers {
 				t.Errorf("behind %d questions, of which %d have begun: %v", questions, len(begun), err)
 			}
 		})
@@ -150,12 +150,12 @@ func TestARecordThatDoesNotFitHoldsUpNoOther(t *testing.T) {
 	var log bytes.Buffer
 	r.Log = zerolog.New(&log)
 	for _, name := range []peer.Record[string]{first, large, last} {
-		peer.Follow(r, name, func(string) {})
+		r.Follow(name, func(string) {})
 	}
-	peer.Offer(r, large, strings.Repeat("x", discovery.MaxMessage-100))
-	peer.Offer(r, first, strings.Repeat("1", 200))
-	peer.Offer(r, last, "2")
-	peer.SharePlan(r, founding.Plan{Token: "plan"})
+	r.Offer(large, strings.Repeat("x", discovery.MaxMessage-100))
+	r.Offer(first, strings.Repeat("1", 200))
+	r.Offer(last, "2")
+	r.SharePlan(founding.Plan{Token: "plan"})
 	if len(sent) != 1 {
 		t.Fatalf("shared %d times", len(sent))
 	}
@@ -167,7 +167,7 @@ func TestARecordThatDoesNotFitHoldsUpNoOther(t *testing.T) {
 	if p := r.Unshared(); p.ID != "gossip/records" || !strings.HasSuffix(p.Fault, ": large") {
 		t.Errorf("it warns: %+v", p)
 	}
-	peer.Offer(r, large, "small again")
+	r.Offer(large, "small again")
 	if p := r.Unshared(); p.ID != "" {
 		t.Errorf("it still warns: %+v", p)
 	}

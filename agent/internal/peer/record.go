@@ -41,26 +41,26 @@ func (s *sharedState) receive(in discovery.Message) {
 }
 
 // FollowPlan registers the handler for the plans that other boards share.
-func FollowPlan(r *Router, hear func(founding.Plan)) {
-	r.shared.hearPlan = decoding(r, Kind[founding.Plan]{Key: "plan"}, func(_ string, p founding.Plan) { hear(p) })
+func (r *Router) FollowPlan(hear func(founding.Plan)) {
+	r.shared.hearPlan = r.decoding(Kind[founding.Plan]{Key: "plan"}, func(_ string, p founding.Plan) { hear(p) })
 }
 
 // Follow registers the function that merges other boards' copies of a record. If the records do not all fit into the
 // state exchange, those that were registered first take precedence.
-func Follow[T any](r *Router, name Record[T], merge func(T)) {
+func (r *Router) Follow[T any](name Record[T], merge func(T)) {
 	hear, s := func(_ string, heard T) { merge(heard) }, &r.shared
-	Handle(r, Named[T](string(name)), hear)
-	s.names, s.merge = append(s.names, string(name)), append(s.merge, decoding(r, Kind[T]{Key: string(name)}, hear))
+	r.Handle(Named[T](string(name)), hear)
+	s.names, s.merge = append(s.names, string(name)), append(s.merge, r.decoding(Kind[T]{Key: string(name)}, hear))
 }
 
 // SharePlan offers the plan, and with it the records.
-func SharePlan(r *Router, p founding.Plan) {
-	share(r, p, func(s *sharedState, text []byte) { s.plan = fieldsOf(text) })
+func (r *Router) SharePlan(p founding.Plan) {
+	r.share(p, func(s *sharedState, text []byte) { s.plan = fieldsOf(text) })
 }
 
 // Offer sets this board's copy of a record in the state exchange.
-func Offer[T any](r *Router, name Record[T], value T) {
-	share(r, value, func(s *sharedState, text []byte) {
+func (r *Router) Offer[T any](name Record[T], value T) {
+	r.share(value, func(s *sharedState, text []byte) {
 		if s.offered == nil {
 			s.offered = map[string][]byte{}
 		}
@@ -68,7 +68,7 @@ func Offer[T any](r *Router, name Record[T], value T) {
 	})
 }
 
-func share[T any](r *Router, value T, set func(*sharedState, []byte)) {
+func (r *Router) share[T any](value T, set func(*sharedState, []byte)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	text, err := json.Marshal(value)
@@ -124,10 +124,10 @@ func (r *Router) Unshared() problem.Problem {
 }
 
 // Announce sends this board's own news of a record to the living boards at once.
-func Announce[T any](r *Router, name Record[T], news T, to []bootstrap.Peer) {
+func (r *Router) Announce[T any](name Record[T], news T, to []bootstrap.Peer) {
 	for _, p := range to {
 		if p.Alive {
-			Post(r, p.ID, Named[T](string(name)), news)
+			r.Post(p.ID, Named[T](string(name)), news)
 		}
 	}
 }

@@ -43,7 +43,7 @@ func (p *Replica[T]) Open(r *Router, name Record[T], load func() (T, error), sav
 	} else if !kept.Equal(p.value) {
 		p.value, p.changed = p.value.Merge(kept), time.Now()
 	}
-	Offer(r, name, p.value)
+	r.Offer(name, p.value)
 }
 
 // Read returns the present value.
@@ -90,7 +90,7 @@ func (p *Replica[T]) update(own bool, change func(T) T) {
 	}
 	p.value, p.changed, p.unsent = next, time.Now(), p.unsent || own
 	p.Changed.Send()
-	Offer(p.router, p.name, next)
+	p.router.Offer(p.name, next)
 	_ = p.write() // logged, and retried by Spread
 }
 
@@ -99,7 +99,7 @@ func (p *Replica[T]) Spread(to []bootstrap.Peer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.unsent {
-		Announce(p.router, p.name, p.value, to)
+		p.router.Announce(p.name, p.value, to)
 	}
 	if p.unsent = false; !p.failed.IsZero() && time.Since(p.failed) >= saveRetry {
 		_ = p.write()

@@ -1,12 +1,12 @@
 // Package peer carries messages between boards over gossip, so that each feature does not need its own encoding and
 // routing. It supports three patterns:
 //
-//   - For a one-way message, declare a [Kind] and register its receiver with [Handle].
-//   - For a request with an answer, declare a Kind, and use [Serve] and [Call].
+//   - For a one-way message, declare a [Kind] and register its receiver with [Router.Handle].
+//   - For a request with an answer, declare a Kind, and use [Router.Serve] and [Router.Call].
 //   - For data that all boards share, declare a [Record]. Use a [Replica] if the data is also stored in the same form.
 //
-// The agent's loop registers all kinds when it starts, and calls [Router.Receive]. It must not use [Send] or [Call],
-// because they block. Any goroutine may use the rest.
+// The agent's loop registers all kinds when it starts, and calls [Router.Receive]. It must not use [Router.Send] or
+// [Router.Call], because they block. Any goroutine may use the rest.
 package peer
 
 import (
@@ -46,7 +46,7 @@ type Router struct {
 	shared    sharedState
 }
 
-// Connect sets the transport. Nothing is shared over it until [SharePlan].
+// Connect sets the transport. Nothing is shared over it until [Router.SharePlan].
 func (r *Router) Connect(t Transport) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -78,14 +78,14 @@ func (r *Router) Receive(in discovery.Message) error {
 }
 
 // Handle registers the handler of a kind.
-func Handle[M any](r *Router, k Kind[M], handle func(from string, m M)) {
+func (r *Router) Handle[M any](k Kind[M], handle func(from string, m M)) {
 	if r.handlers == nil {
 		r.handlers = map[tag]handler{}
 	}
-	r.handlers[k.tag()] = onWorkers(r, k, decoding(r, k, handle))
+	r.handlers[k.tag()] = r.onWorkers(k, r.decoding(k, handle))
 }
 
-func decoding[M any](r *Router, k Kind[M], handle func(from string, m M)) handler {
+func (r *Router) decoding[M any](k Kind[M], handle func(from string, m M)) handler {
 	return func(from string, payload []byte) {
 		m, err := k.decode(payload)
 		if err != nil {
@@ -98,7 +98,7 @@ func decoding[M any](r *Router, k Kind[M], handle func(from string, m M)) handle
 }
 
 // onWorkers gives h workers of its own, if the kind has any.
-func onWorkers[M, In any](r *Router, k Kind[M], h func(string, In)) func(string, In) {
+func (r *Router) onWorkers[M, In any](k Kind[M], h func(string, In)) func(string, In) {
 	if k.Workers == 0 {
 		return h
 	}
@@ -120,12 +120,12 @@ func onWorkers[M, In any](r *Router, k Kind[M], h func(string, In)) func(string,
 }
 
 // Send returns when the board's kernel has taken the message. A failure may take seconds, and is also logged.
-func Send[M any](r *Router, to string, k Kind[M], m M) error { return <-post(r, to, k, m) }
+func (r *Router) Send[M any](to string, k Kind[M], m M) error { return <-r.post(to, k, m) }
 
 // Post is Send in the background. The caller repeats a message that matters.
-func Post[M any](r *Router, to string, k Kind[M], m M) { post(r, to, k, m) }
+func (r *Router) Post[M any](to string, k Kind[M], m M) { r.post(to, k, m) }
 
-func post[M any](r *Router, to string, k Kind[M], m M) <-chan error {
+func (r *Router) post[M any](to string, k Kind[M], m M) <-chan error {
 	result := make(chan error, 1)
 	done := func(level zerolog.Level, err error) {
 		if err != nil {

@@ -58,7 +58,7 @@ func (e *exchange) ask(s *Service) {
 	e.notes = s.facts.Post(e.notes, func(board string, n decision.Note) {
 		m := s.message(true) // with the journal, so that a host learns of a failure before it frees the lock
 		m.Note = &n
-		peer.Post(s.config.Router, board, Messages, m)
+		s.config.Router.Post(board, Messages, m)
 	})
 	shown := map[string]bool{}
 	for i, first := 0, rand.N(len(peers)); i < len(peers); i++ {
@@ -69,7 +69,7 @@ func (e *exchange) ask(s *Service) {
 		settled := m == own || e.answered[m] && m.Journal == own.Journal
 		if p.Alive && p.Rollout != "" && !settled && now.Sub(e.asked[m]) >= exchangeRetry {
 			e.asked[m] = now
-			peer.Post(s.config.Router, p.ID, Messages, s.message(false))
+			s.config.Router.Post(p.ID, Messages, s.message(false))
 		}
 	}
 	for tag := range e.settings {
@@ -104,7 +104,7 @@ func (s *Service) Hear(from string, m Message) {
 		s.facts.Heard = s.facts.Heard.With(from, *m.Note, time.Now())
 	}
 	if !m.Answer {
-		peer.Post(s.config.Router, from, Messages, s.message(true))
+		s.config.Router.Post(from, Messages, s.message(true))
 	}
 }
 

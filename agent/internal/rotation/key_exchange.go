@@ -94,7 +94,7 @@ func (k *keyring) due(board string, now time.Time, others int) bool {
 func (r *Rotator) sendKey(b Board, to, kind string) {
 	k := &r.keys
 	text := keyText(r.secrets.installed.Cluster, b.ID, b.Life)
-	peer.Post(r.router, to, keyMessages, keyMessage{Meet: kind, Key: k.Public(), Signature: k.Sign(text)})
+	r.router.Post(to, keyMessages, keyMessage{Meet: kind, Key: k.Public(), Signature: k.Sign(text)})
 }
 
 // receiveKey records another board's key, at most once per life, and answers a request with this board's key.

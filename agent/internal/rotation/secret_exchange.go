@@ -34,14 +34,14 @@ var secretMessages = peer.Kind[secretMessage]{Key: "secret"}
 
 // Route registers the messages about secrets and keys. current returns their receiver.
 func Route(router *peer.Router, current func() (*Rotator, Board)) {
-	peer.Handle(router, secretMessages, func(from string, m secretMessage) {
+	router.Handle(secretMessages, func(from string, m secretMessage) {
 		r, b := current()
 		if err := r.receiveSecret(b, from, m); err != nil {
 			r.log.Warn().Err(err).Str("from", from).Msg("could not exchange the new secret with another board. The " +
 				"board that needs the secret will ask again automatically")
 		}
 	})
-	peer.Handle(router, keyMessages, func(from string, m keyMessage) {
+	router.Handle(keyMessages, func(from string, m keyMessage) {
 		r, b := current()
 		r.receiveKey(b, from, m)
 	})
@@ -70,7 +70,7 @@ func (r *Rotator) askSecret(b Board) error {
 	if r.keys.Board != "" {
 		m.Signature = r.keys.Sign(m.question(s.installed.Cluster, b.ID))
 	}
-	peer.Post(r.router, board, secretMessages, m)
+	r.router.Post(board, secretMessages, m)
 	return nil
 }
 
@@ -87,7 +87,7 @@ func (r *Rotator) receiveSecret(b Board, from string, m secretMessage) error {
 		if err != nil {
 			return err
 		}
-		peer.Post(r.router, from, secretMessages,
+		r.router.Post(from, secretMessages,
 			secretMessage{Secret: secretAnswer, RotationID: m.RotationID, Sealed: sealed, Only: s.Only})
 		return nil
 	}

@@ -34,7 +34,7 @@ func RoundTrip[M any](t *testing.T, k peer.Kind[M], messages ...string) {
 	k.Workers = 0
 	for _, want := range messages {
 		r, sent := Capture()
-		peer.Handle(r, k, func(from string, m M) { _ = peer.Send(r, from, k, m) })
+		r.Handle(k, func(from string, m M) { _ = r.Send(from, k, m) })
 		if err := r.Receive(discovery.Message{From: "b", Payload: []byte(want)}); err != nil || len(sent) == 0 {
 			t.Errorf("not understood: %s: %v", want, err)
 		} else if got := <-sent; got != want {
