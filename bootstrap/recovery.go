@@ -152,7 +152,7 @@ func newerDataRefusal(s State) problem.Problem {
 		return problem.SourceUnranked.Refuses(peerName(s, p) + " also has data, and Muster cannot tell whether it " +
 			"is newer").On(p.ID)
 	}
-	return NewerSourceRefusal(s, MemberSource(s, s.Self.ID))
+	return newerSourceRefusal(s, memberSource(s, s.Self.ID))
 }
 
 const noAddressWhy = "this board has no IP address, so it cannot check what data the other boards have"

@@ -10,10 +10,10 @@ import (
 	"muster/internal/quote"
 )
 
-// NewerSourceRefusal refuses a recovery from used, which the operator has not named, unless used is known to be the
+// newerSourceRefusal refuses a recovery from used, which the operator has not named, unless used is known to be the
 // newest source. --gone does not lift the refusal. It says that a board will not return, and not that the operator
 // gives up writes which are known to exist, and of which there may be an external copy.
-func NewerSourceRefusal(s State, used Source) problem.Problem {
+func newerSourceRefusal(s State, used Source) problem.Problem {
 	newer := passedOver(s, used)
 	if newer.Kind == 0 {
 		return problem.Problem{}
@@ -45,15 +45,19 @@ func NewerSourceRefusal(s State, used Source) problem.Problem {
 	return problem.RequestRefused.Found(fault).On(newer.Board).Because(remedy.At(newer.Board).Then(older.At(used.Board)))
 }
 
-// GivenUp describes what a recovery from a source that the operator has named gives up, if anything. lineage has the
-// IDs of the clusters that the source's data has belonged to, its own last; nil: unknown. A member's data needs none.
-func GivenUp(s State, used Source, lineage []string) problem.Problem {
+// RecoveryLossWarning warns about the newer data that a recovery loses, and is zero if it loses none. The source is a
+// snapshot on the given board, or that board's data if snapshot is nil. lineage has the IDs of the clusters that the
+// snapshot's data has belonged to, its own last. It is nil if they are unknown.
+func RecoveryLossWarning(s State, board string, snapshot *KeptSnapshot, lineage []string) problem.Problem {
 	if clusterSeen(s) {
 		// The operator is asked about the working cluster as a whole.
 		return problem.Problem{}
 	}
-	if used.Kind == SourceMember {
+	used := memberSource(s, board)
+	if snapshot == nil {
 		lineage = []string{ownCluster(s)}
+	} else {
+		used = namedSnapshotSource(s, board, *snapshot)
 	}
 	var newer Source
 	var loss string

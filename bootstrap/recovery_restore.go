@@ -80,7 +80,7 @@ func restoreRefusal(s State) problem.Problem {
 		return laterGenerationRefusal(s)
 	}
 	k, _ := requestedSnapshot(s)
-	return NewerSourceRefusal(s, SnapshotSource(s, s.Self.ID, k))
+	return newerSourceRefusal(s, namedSnapshotSource(s, s.Self.ID, k))
 }
 
 // hasSurvivors reports whether an online board has data that a snapshot would replace.

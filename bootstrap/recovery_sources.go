@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// This file ranks everything that a new cluster can be created from. The refusals, warnings and hints that follow from
-// the ranking are in recovery_newer_source.go and recovery_hints.go.
+// This file ranks everything that a new cluster can be created from. The choice that follows from the ranking is in
+// recovery_choice.go, and the refusals, warnings and hints are in recovery_newer_source.go and recovery_hints.go.
 
 // SourceKind says what a Source is. Of equally new sources, the kind with the lowest value is used.
 type SourceKind int
@@ -26,7 +26,7 @@ type Source struct {
 	Name   string // that board's name, fit for display
 	Online bool
 	// Snapshot is the name in the board's store. It is "" for a member's data, and for a snapshot that is known only
-	// from gossip metadata, as on a board with 0.5.0.
+	// from gossip metadata, because its entry in the ledger has not arrived yet.
 	Snapshot string
 	// Revision is 0 if it is unknown. For a member it is a lower bound, because its log may be ahead of its database.
 	Revision int64
@@ -146,9 +146,9 @@ func newest(all []Source, fits func(Source) bool) (best Source) {
 	return best
 }
 
-// NewestSource returns the source of a recovery for which the operator has named none. That is the newest one that can
-// be used now, or the zero value. NewerSourceRefusal says whether another one stands in its way.
-func NewestSource(s State) Source {
+// newestSource returns the source of a recovery for which the operator has named none. That is the newest one that can
+// be used now, or the zero value. newerSourceRefusal says whether another one stands in its way.
+func newestSource(s State) Source {
 	// A snapshot never replaces a working cluster by itself, nor data that nobody has been able to rank.
 	membersOnly := clusterSeen(s) || unrankedData(s)
 	return newest(sources(s), func(a Source) bool { return a.usable() && (a.Kind == SourceMember || !membersOnly) })
@@ -176,21 +176,21 @@ func unrankedHolders(s State) []Peer {
 	})
 }
 
-// MemberSource describes the data of a board as a source. Its position is unknown unless s.Survivors has it.
-func MemberSource(s State, board string) Source {
+// memberSource describes the data of a board as a source. Its position is unknown unless s.Survivors has it.
+func memberSource(s State, board string) Source {
 	return Source{Kind: SourceMember, Board: board, Name: BoardNames(s)[board], Online: true,
 		Revision: s.Revisions[board], Last: s.Survivors[board]}
 }
 
-// SnapshotSource describes a snapshot that the operator has named, or a file, as a source.
-func SnapshotSource(s State, board string, k KeptSnapshot) Source {
+// namedSnapshotSource describes a snapshot that the operator has named, or a file, as a source.
+func namedSnapshotSource(s State, board string, k KeptSnapshot) Source {
 	return Source{Kind: SourceNamed, Board: board, Name: BoardNames(s)[board], Online: true, Snapshot: k.Name,
 		Revision: k.Revision, Last: k.Applied}
 }
 
-// SnapshotElsewhere returns the snapshot of this name that another online board has announced, or the zero value. Each
+// snapshotElsewhere returns the snapshot of this name that another online board has announced, or the zero value. Each
 // board numbers its own snapshots, so several may have the name.
-func SnapshotElsewhere(s State, name string) Source {
+func snapshotElsewhere(s State, name string) Source {
 	if clusterSeen(s) {
 		// Replacing a working cluster takes a command on the board with the snapshot.
 		return Source{}

@@ -77,8 +77,8 @@ func TestNewestSource(t *testing.T) {
 		"but the database has its revision": {[]edit{snapshot(11, LogPosition{})}, "a/", ""},
 		"and so is the survivor's revision": {[]edit{snapshot(2, LogPosition{}), func(s *State) { s.Revisions = nil }}, "a/",
 			"an unknown number of writes"},
-		"a board with 0.5.0 has it":       {[]edit{unannounced}, "a/", "a snapshot on d (revision 51) may be newer"},
-		"a board with 0.5.0 has an older": {[]edit{snapshot(11, LogPosition{}), unannounced}, "a/", ""},
+		"it is not announced yet":       {[]edit{unannounced}, "a/", "a snapshot on d (revision 51) may be newer"},
+		"an older one is not announced": {[]edit{snapshot(11, LogPosition{}), unannounced}, "a/", ""},
 
 		"the cluster works": {[]edit{func(s *State) { s.Survivors, s.Cluster = nil, list("a", "b", "c") }}, "/", ""},
 		"another board's data is unranked": {[]edit{func(s *State) {
@@ -89,20 +89,20 @@ func TestNewestSource(t *testing.T) {
 		for _, e := range c.edits {
 			e(&s)
 		}
-		source := NewestSource(s)
+		source := newestSource(s)
 		if got := source.Board + "/" + source.Snapshot; got != c.source {
 			t.Errorf("%s: the source is %s, want %s", name, got, c.source)
 		}
 		if source.Kind == 0 {
 			continue
 		}
-		if got := NewerSourceRefusal(s, source).Text(); !strings.Contains(got, c.refusal) || c.refusal == "" && got != "" {
+		if got := newerSourceRefusal(s, source).Text(); !strings.Contains(got, c.refusal) || c.refusal == "" && got != "" {
 			t.Errorf("%s: refused with %q, want %q", name, got, c.refusal)
 		}
 	}
 }
 
-// A board with 0.5.0 forwards the command to the survivor, which must not take it.
+// The board that forwards the command may not have heard of the snapshot yet, so the survivor checks for itself.
 func TestASurvivorRefusesBesideANewerSnapshot(t *testing.T) {
 	s := laggingVoter()
 	if got := RecoverRefusal(s); !strings.Contains(got, "run `agent recover --from 0002-51` on d") {
@@ -127,7 +127,7 @@ func TestStatusNamesTheOfflineSnapshot(t *testing.T) {
 	}
 }
 
-func TestGivenUp(t *testing.T) {
+func TestRecoveryLossWarning(t *testing.T) {
 	own := []string{planID()}
 	for name, c := range map[string]struct {
 		edit     edit
@@ -160,11 +160,11 @@ func TestGivenUp(t *testing.T) {
 	} {
 		s := laggingVoter()
 		c.edit(&s)
-		used := MemberSource(s, "a")
+		var snapshot *KeptSnapshot
 		if c.snapshot.Name != "" {
-			used = SnapshotSource(s, "a", c.snapshot)
+			snapshot = &c.snapshot
 		}
-		if got := GivenUp(s, used, c.lineage).Text(); !strings.Contains(got, c.want) || c.want == "" && got != "" {
+		if got := RecoveryLossWarning(s, "a", snapshot, c.lineage).Text(); !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}

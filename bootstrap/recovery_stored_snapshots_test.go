@@ -23,7 +23,7 @@ func besideARescue() State {
 
 // givenUpFor is the warning for a snapshot of the cluster whose log position is unknown.
 func givenUpFor(s State, revision int64) problem.Problem {
-	return GivenUp(s, SnapshotSource(s, s.Self.ID, KeptSnapshot{Name: "named", Revision: revision}), []string{planID()})
+	return RecoveryLossWarning(s, s.Self.ID, &KeptSnapshot{Name: "named", Revision: revision}, []string{planID()})
 }
 
 func TestHintsLeadToAnotherBoardsRescue(t *testing.T) {

@@ -51,18 +51,20 @@ func (s *Server) requestRecovery(ctx context.Context, r control.Recovery) (by co
 	if v.Backups != nil {
 		state.Kept = v.Backups.Inventory() // a file may have been uploaded since the loop looked
 	}
-	plan := planRecovery(state, r, reports.Boards)
-	by = plan.source
+	state.Succession = successionOf(r, reports.Boards)
+	choice := bootstrap.ChooseSource(state, r.From, respondents(reports.Boards))
+	request := recoveryRequest(r, choice)
+	by = recoverySourceOf(choice.Board, choice.Name, reports.Boards)
 	if by.Here {
-		err = s.takeRecovery(ctx, plan.request, &by)
+		err = s.takeRecovery(ctx, request, &by)
 	} else {
-		err = s.forwardRecovery(ctx, plan.board, plan.request, &by)
+		err = s.forwardRecovery(ctx, choice.Board, request, &by)
 	}
 	if err = s.confirmQuorum(ctx, err); err != nil {
 		return by, err
 	}
-	by.Lack(plan.givenUp(cmp.Or(by.Snapshot, by.SnapshotThere)))
-	return by, plan.refusal.Err()
+	by.Lack(lossWarning(state, choice.Board, cmp.Or(by.Snapshot, by.SnapshotThere)))
+	return by, choice.Refusal.Err()
 }
 
 // takeRecovery hands a request to this board's loop. If the source is a snapshot, it first checks that, and describes

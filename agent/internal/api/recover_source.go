@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -10,21 +9,9 @@ import (
 	"muster/internal/problem"
 )
 
-// recoveryPlan says which board is to carry out an operator's recovery, and which request that board gets.
-type recoveryPlan struct {
-	board   string
-	request ForwardedRecovery
-	source  control.RecoverySource
-	// refusal is set if a newer source stands in the way. The request is then only a check, because any other reason
-	// against a recovery comes first. A board with 0.5.0 would not refuse by itself.
-	refusal problem.Problem
-	state   bootstrap.State // with the request's arguments
-}
-
-// planRecovery finds the source of a recovery. reports starts with this board's.
-func planRecovery(s bootstrap.State, r control.Recovery, reports []control.Report) recoveryPlan {
-	s.Succession = bootstrap.Succession{Gone: r.Gone, Survivors: map[string]bootstrap.LogPosition{},
-		Revisions: map[string]int64{}}
+// successionOf collects the facts about a recovery from the operator's request and the boards' reports.
+func successionOf(r control.Recovery, reports []control.Report) bootstrap.Succession {
+	s := bootstrap.Succession{Gone: r.Gone, Survivors: map[string]bootstrap.LogPosition{}, Revisions: map[string]int64{}}
 	s.LeastQuota, s.LeastQuotaOn = leastQuota(reports)
 	for _, report := range reports {
 		if report.LastEntry != nil {
@@ -32,54 +19,25 @@ func planRecovery(s bootstrap.State, r control.Recovery, reports []control.Repor
 			s.Revisions[report.Board] = report.StoredRevision
 		}
 	}
-	s.Ledger.Snapshots = withoutOlderBoards(s.Ledger.Snapshots, reports)
-
-	p := recoveryPlan{state: s, request: ForwardedRecovery{Check: r.Check, Succession: s.Succession}}
-	var source bootstrap.Source
-	named := slices.IndexFunc(reports, func(b control.Report) bool { return r.From == b.Name || r.From == b.Board })
-	switch {
-	case r.From == "":
-		source = bootstrap.NewestSource(s)
-		p.request.Unnamed = source.Snapshot != ""
-		if source.Kind != 0 {
-			p.refusal = bootstrap.NewerSourceRefusal(s, source)
-		}
-	case named >= 0:
-		source = bootstrap.MemberSource(s, reports[named].Board)
-		p.request.Chosen = true
-	case slices.ContainsFunc(s.Kept, func(k bootstrap.KeptSnapshot) bool { return k.Name == r.From }):
-		source = bootstrap.Source{Board: reports[0].Board, Snapshot: r.From}
-	default:
-		source = cmp.Or(bootstrap.SnapshotElsewhere(s, r.From), bootstrap.Source{Board: reports[0].Board, Snapshot: r.From})
-	}
-	if p.refusal.ID != "" {
-		p.request.Check, p.request.Chosen, p.request.Unnamed = true, true, false
-	}
-	if source.Snapshot != "" {
-		r.From = source.Snapshot
-		p.request.From, p.request.Request = r.From, &r
-	}
-	p.board = cmp.Or(source.Board, judgeOf(reports))
-	p.source = recoverySourceOf(p.board, source.Name, reports)
-	return p
+	return s
 }
 
-// withoutOlderBoards drops the entries of boards that were rolled back to 0.5.0. Those do not keep their entries up to
-// date, and would refuse the request with advice to use older data. Their gossip metadata still shows the snapshot.
-func withoutOlderBoards(stored []bootstrap.StoredSnapshot, reports []control.Report) []bootstrap.StoredSnapshot {
-	return slices.DeleteFunc(slices.Clone(stored), func(k bootstrap.StoredSnapshot) bool {
-		return slices.ContainsFunc(reports, func(r control.Report) bool { return r.Board == k.Board && !r.RanksSources })
-	})
+func respondents(reports []control.Report) (boards []bootstrap.Respondent) {
+	for _, r := range reports {
+		boards = append(boards, bootstrap.Respondent{ID: r.Board, Name: r.Name, Voter: r.Role == "voter",
+			Standby: r.Role == "standby"})
+	}
+	return boards
 }
 
-// judgeOf returns the board that explains why there is no source. No board offers its data while the cluster works. A
-// voter can say so, but a standby only knows that it has none.
-func judgeOf(reports []control.Report) string {
-	voter := slices.IndexFunc(reports, func(r control.Report) bool { return r.Role == "voter" })
-	if reports[0].Role == "standby" && voter >= 0 {
-		return reports[voter].Board
+// recoveryRequest returns what the chosen board is asked to do.
+func recoveryRequest(r control.Recovery, choice bootstrap.SourceChoice) ForwardedRecovery {
+	f := ForwardedRecovery{Check: r.Check || choice.Refusal.ID != "", Succession: choice.Succession}
+	if f.From != "" {
+		r.From = f.From
+		f.Request = &r
 	}
-	return reports[0].Board
+	return f
 }
 
 // recoverySourceOf describes the board that gets the request. name is used if it has sent no report.
@@ -99,10 +57,10 @@ func recoverySourceOf(board, name string, reports []control.Report) control.Reco
 	return source
 }
 
-// givenUp describes the newer data that the operator passes over. snapshot is the source, or nil for a board's data.
-func (p recoveryPlan) givenUp(snapshot *control.Snapshot) problem.Problem {
+// lossWarning describes the newer data that the operator passes over. snapshot is the source, or nil for the board's data.
+func lossWarning(s bootstrap.State, board string, snapshot *control.Snapshot) problem.Problem {
 	if snapshot == nil {
-		return bootstrap.GivenUp(p.state, bootstrap.MemberSource(p.state, p.board), nil)
+		return bootstrap.RecoveryLossWarning(s, board, nil, nil)
 	}
 	var lineage []string
 	if snapshot.Origin != nil {
@@ -113,5 +71,5 @@ func (p recoveryPlan) givenUp(snapshot *control.Snapshot) problem.Problem {
 	}
 	kept := bootstrap.KeptSnapshot{Name: snapshot.Name, Revision: snapshot.Revision,
 		Applied: bootstrap.LogPosition{Term: snapshot.Term, Index: snapshot.Index}}
-	return bootstrap.GivenUp(p.state, bootstrap.SnapshotSource(p.state, p.board, kept), lineage)
+	return bootstrap.RecoveryLossWarning(s, board, &kept, lineage)
 }

@@ -73,13 +73,13 @@ func (w *World) recoverWithout(gone func(*board) bool) bool {
 	}
 	s := asked.state
 	s.Succession = o
-	source := bootstrap.NewestSource(s)
-	i := slices.IndexFunc(w.boards, func(b *board) bool { return b.agent != nil && b.disk.id == source.Board && !gone(b) })
-	if i < 0 || bootstrap.NewerSourceRefusal(s, source).ID != "" {
+	choice := bootstrap.ChooseSource(s, "", []bootstrap.Respondent{{ID: s.Self.ID}})
+	i := slices.IndexFunc(w.boards, func(b *board) bool { return b.agent != nil && b.disk.id == choice.Board && !gone(b) })
+	if i < 0 || choice.Refusal.ID != "" {
 		return false
 	}
 	a := w.boards[i].agent
-	o.From, o.Unnamed = source.Snapshot, source.Snapshot != ""
+	o = choice.Succession
 	s = a.state
 	s.Succession = o
 	ready := a.state.Row == bootstrap.LostQuorum || o.Unnamed && a.b.disk.Intent.Do == ""
