@@ -201,7 +201,7 @@ func (c *Client) send(req *http.Request) (*http.Response, error) {
 		return nil, fmt.Errorf("the request %s to the agent failed: %w", path, err)
 	}
 	if c.socket == "" && (resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusMethodNotAllowed) {
-		// A board with 0.5.0 lacks the routes that were added later.
+		// A board with an earlier release lacks the routes that were added since.
 		resp.Body.Close()
 		return nil, fromBoard(resp, problem.RemoteNoChanges.Refuses("the board's version of Muster does not support "+
 			"the request "+path+" from another computer").Err())

@@ -33,13 +33,13 @@ type RecoverySource struct {
 	Others []string `json:"others"`
 	Entry  string   `json:"entry"` // its own last log entry as term/index, or "" if unknown
 	Lacks  []string `json:"lacks"` // what the new cluster will be missing, one sentence each
-	// LackDetails has the same problems with their steps. 0.5.0 does not send it.
+	// LackDetails has the same problems with their steps. Lacks is still needed, because 0.6.0 reads both.
 	LackDetails []problem.Problem `json:"lack_details,omitempty"`
 
 	// The remaining fields are set only for a recovery from a snapshot.
 	Snapshot *Snapshot `json:"snapshot"` // a snapshot on the board that received the request
-	// SnapshotThere is set instead of Snapshot if another board has the snapshot. The command of 0.5.0 takes Snapshot
-	// to mean that the board which it asked creates the cluster.
+	// SnapshotThere is set instead of Snapshot if another board has the snapshot. The command takes Snapshot to
+	// mean that the board which it asked creates the cluster, and so does the command of 0.6.0.
 	SnapshotThere *Snapshot `json:"snapshot_there,omitempty"`
 	Replaces      string    `json:"replaces"` // the ID of the working cluster that is replaced, or ""
 	Empty         bool      `json:"empty"`    // no key was ever written to that cluster

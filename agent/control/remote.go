@@ -17,8 +17,6 @@ type Directory struct {
 	Boards    []Whereabouts `json:"boards"`    // the responding board comes first
 	Endpoints []string      `json:"endpoints"` // the members' client URLs
 	Manifest  []byte        `json:"manifest"`  // see [Access.Manifest]
-	// AcceptsChanges is always true, because a laptop with 0.5.0 sends no changes to a board without it.
-	AcceptsChanges bool `json:"orders,omitempty"`
 	// Early is true if the caller has authenticated with the new secret of a rotation, which the members are not using
 	// yet.
 	Early bool `json:"early,omitempty"`

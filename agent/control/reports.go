@@ -81,12 +81,8 @@ type Report struct {
 	ClockUnset     bool `json:"clock_unset,omitempty"`
 	// StrangersAt has the addresses of Strangers in the same order. It is nil if they are unknown.
 	StrangersAt []string `json:"strangers_at,omitempty"`
-	// Probes is always true, because 0.5.0 does not wait for the [Connectivity] of a board without it.
-	Probes bool `json:"probes,omitempty"`
 	// Settings has the values that the board is using, by keys such as "etcd.quota".
 	Settings map[string]string `json:"settings"`
-	// HasDossier is always true, because 0.5.0 leaves a board without it out of a bug report.
-	HasDossier bool `json:"has_dossier"`
 	// JustCrashed is true for some seconds after a crash of the agent. Probes may then have found its ports closed.
 	JustCrashed bool `json:"just_crashed,omitempty"`
 	// Following is the board's progress with signed upgrades and reboots. It is nil if that is unknown.
@@ -102,8 +98,7 @@ type Report struct {
 	// StoredRevision is the revision in the member's database, which may be behind its log. It is set only with
 	// LastEntry, and is 0 if it is unknown.
 	StoredRevision int64 `json:"stored_revision,omitempty"`
-	// RanksSources is true if the board announces its snapshots, and can recover from one on request of another board.
-	// 0.5.0 does neither.
+	// RanksSources is always true, because a recovery on 0.6.0 ignores the announced snapshots of a board without it.
 	RanksSources bool `json:"ranks_sources,omitempty"`
 	// Clock is the time on the board's clock when it wrote the report.
 	Clock time.Time `json:"clock"`

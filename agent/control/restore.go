@@ -149,7 +149,7 @@ const (
 // restoreRequest is the body of a restore request.
 type restoreRequest struct {
 	Restoring
-	// TellWaits asks for lines with Waiting set. 0.5.0 sends them only on request.
+	// TellWaits asks for lines with Waiting set. An agent with 0.6.0 sends them only on request.
 	TellWaits bool `json:"tell_waits,omitempty"`
 }
 

@@ -43,7 +43,7 @@ const (
 	maxHistory = 1 << 20
 )
 
-// PrepareUpload sends an [Upload]. It returns nil if the board runs version 0.5.0, which does not have this route.
+// PrepareUpload sends an [Upload].
 func (c *Client) PrepareUpload(ctx context.Context, u Upload) (*UploadEffects, error) {
 	body, err := json.Marshal(u)
 	if err != nil {
@@ -54,9 +54,6 @@ func (c *Client) PrepareUpload(ctx context.Context, u Upload) (*UploadEffects, e
 		return nil, err
 	}
 	defer resp.Body.Close()
-	if resp.StatusCode == http.StatusNotFound {
-		return nil, nil
-	}
 	if resp.StatusCode != http.StatusOK {
 		return nil, failure(resp)
 	}

@@ -4,8 +4,6 @@ package problem
 var (
 	RemoteNoChanges = cause("remote/no-orders", "run the command on that board, or use --board to choose one that has "+
 		"been upgraded")
-	NoLogs = cause("remote/no-logs", "run `agent report`, which includes the recent log of every board\n[or there] or run "+
-		"`journalctl -u muster` on that board")
 	LogsOffline = cause("remote/logs-offline", "run `agent doctor` to find out why, and repeat the command when the board "+
 		"is back\n[if there console] if the board is on but its agent does not start, run `agent logs --previous` on that board")
 	RemoteTooOld = cause("remote/too-old", "use --board to choose a board that has been upgraded\n"+

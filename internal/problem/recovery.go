@@ -89,9 +89,8 @@ var (
 var (
 	NewestOffline = cause("recover/newest-offline", "[power network] power on {BOARD} if it still works, then run the "+
 		"command again\n[if or anywhere] if you have a copy of that snapshot, run `agent recover --from {ARGUMENTS}`")
-	NewestUnannounced = cause("recover/newest-unannounced", "[if] if {BOARD} has only just taken that snapshot, run "+
-		"the command again\n[if or there] if it runs an older version of Muster, upgrade its package, run `agent "+
-		"service restart --now` there, and then try again")
+	NewestUnannounced = cause("recover/newest-unannounced", "run the command again in a moment, because {BOARD} has "+
+		"not announced that snapshot yet")
 	NewestUnmeasured = cause("recover/newest-unmeasured", "[there] run `agent snapshot verify {SNAPSHOT}` on {BOARD}, "+
 		"which records how much of the raft log the snapshot has. Then run the command again")
 	NewestRotten = cause("recover/newest-rotten", "wait a moment while the board checks that snapshot. Then run "+

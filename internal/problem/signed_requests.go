@@ -42,7 +42,6 @@ var (
 var (
 	ActionOutdated = cause("action/outdated", "nothing was changed. Run the command again")
 	ActionTooNew   = cause("action/newer-format", "use the same version of Muster on this computer as on the board")
-	ActionTooOld   = cause("action/old-board", "upgrade the fleet with `agent upgrade FILE.deb --all`, and try again")
 	ActionBusy     = cause("action/busy", "wait until it has finished. `agent rollout` shows what a reboot is waiting for")
 	ActionOffline  = cause("action/offline", "[power] switch that board on\n"+
 		"[if] if it is permanently offline, run `agent forget {BOARD}`")

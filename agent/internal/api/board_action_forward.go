@@ -24,9 +24,6 @@ import (
 // How long a board waits for another one's state, and for it to accept an action.
 const actionStateTimeout, actionTimeout = bugReportTimeout, rootPatience + bugReportTimeout
 
-// lastWithoutActions is the release that ignores an actionMessage.
-const lastWithoutActions = "0.5.0"
-
 // actionMessage forwards a signed action to its board, or without one asks for that board's state.
 type actionMessage struct {
 	Number   uint64           `json:"number"`
@@ -99,11 +96,6 @@ func (s *Server) forwardAction(ctx context.Context, v *View, m actionMessage, li
 		return m, fmt.Errorf("%s is offline", cmp.Or(names[m.Board.ID], m.Board.ID))
 	}
 	to := v.State.Peers[i]
-	// Builds from the source all have the version of the release before them.
-	if to.Version == lastWithoutActions && to.Version != v.Version {
-		return m, problem.ActionTooOld.Refuses(fmt.Sprintf("%s runs Muster %s, which does not accept signed commands "+
-			"for one board", names[to.ID], to.Version)).Err()
-	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	m.Number = rand.Uint64()

@@ -75,14 +75,3 @@ func TestAct_AWithdrawalOvertakesItsAction(t *testing.T) {
 		t.Errorf("the withdrawn action: %v", err)
 	}
 }
-
-func TestActionState_RefusesToAskABoardThatWouldNotAnswer(t *testing.T) {
-	for own, want := range map[string]string{"0.6.0": "pi-2 runs Muster 0.5.0", "0.5.0": "cannot forward"} {
-		s, v := NewServer(new(peer.Router)), &View{Version: own, GossipID: "a"}
-		v.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2", Alive: true, Version: "0.5.0"}}
-		s.Publish(v)
-		if _, err := s.ActionState(t.Context(), control.BoardRef{ID: "b"}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("from %s: got %v, want %q", own, err, want)
-		}
-	}
-}

@@ -13,7 +13,6 @@ import (
 	"muster/agent/internal/peer"
 	"muster/agent/logs"
 	"muster/bootstrap"
-	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
@@ -31,12 +30,8 @@ func (m logMessage) Call() (id string, isAnswer bool) {
 	return fmt.Sprint(m.Number), m.Gzip != nil || m.Failure != ""
 }
 
-const (
-	// logTimeout covers a send in each direction.
-	logTimeout = 5 * time.Second
-	// lastWithoutLogs is the release that ignores a logMessage.
-	lastWithoutLogs = "0.5.0"
-)
+// logTimeout covers a send in each direction.
+const logTimeout = 5 * time.Second
 
 // UseLog makes the server answer from this store, which may be nil. Call it before serving.
 func (s *Server) UseLog(store *logs.Store) {
@@ -57,17 +52,12 @@ func (s *Server) Logs(ctx context.Context, q control.LogQuery) (page control.Log
 	if q.Board == v.State.Self.ID {
 		return s.ownLog(q)
 	}
-	i := slices.IndexFunc(v.State.Peers, func(p bootstrap.Peer) bool { return p.ID == q.Board && p.Alive })
-	if i < 0 {
+	if !slices.ContainsFunc(v.State.Peers, func(p bootstrap.Peer) bool { return p.ID == q.Board && p.Alive }) {
 		return page, errors.New("that board is offline")
 	}
 	ctx, cancel := context.WithTimeout(ctx, logTimeout)
 	defer cancel()
 	m, err := s.router.Call(ctx, q.Board, logMessages, logMessage{Number: rand.Uint64(), Query: q})
-	// The version alone does not tell, because a build from the source has that of the release before it.
-	if errors.Is(err, peer.ErrUnanswered) && v.State.Peers[i].Version == lastWithoutLogs && q.After.Run == "" {
-		return page, problem.NoLogs.Refuses("that board runs Muster " + lastWithoutLogs + ", which does not serve its log").Err()
-	}
 	if err != nil {
 		return page, fmt.Errorf("that board does not respond: %w", err)
 	}

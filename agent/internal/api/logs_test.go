@@ -21,11 +21,11 @@ func TestLogMessages(t *testing.T) {
 func TestLogOfABoardThatCannotSendIt(t *testing.T) {
 	router, _ := peertest.Capture()
 	s, v := NewServer(router), new(View)
-	v.State.Peers = []bootstrap.Peer{{ID: "old", Alive: true, Version: "0.5.0"}, {ID: "off"}}
+	v.State.Peers = []bootstrap.Peer{{ID: "silent", Alive: true}, {ID: "off"}}
 	s.Publish(v)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel() // no board will answer
-	for board, want := range map[string]string{"old": "runs Muster 0.5.0", "off": "is offline", "unknown": "is offline"} {
+	for board, want := range map[string]string{"silent": "does not respond", "off": "is offline", "unknown": "is offline"} {
 		if _, err := s.Logs(ctx, control.LogQuery{Board: board}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", board, err)
 		}

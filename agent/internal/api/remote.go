@@ -75,7 +75,7 @@ func (v *View) hasBadDisk() bool {
 
 func (v *View) directory() control.Directory {
 	self, names := v.State.Self, bootstrap.BoardNames(v.State)
-	d := control.Directory{AcceptsChanges: true, Endpoints: slices.Clone(v.Target.Endpoints), Keys: map[string][]byte{},
+	d := control.Directory{Endpoints: slices.Clone(v.Target.Endpoints), Keys: map[string][]byte{},
 		Boards: []control.Whereabouts{{ID: self.ID, Name: names[self.ID], Address: self.Address, Alive: true}}}
 	d.Cluster, d.Quorum = v.Target.Cluster, bootstrap.QuorumAnswers(v.State)
 	d.Left = v.State.Disk.Intent.Do == bootstrap.IntentLeft

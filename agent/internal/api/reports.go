@@ -58,7 +58,7 @@ func (v *View) Report() control.Report {
 	b := v.board()
 	r := control.Report{Board: b.ID, Name: b.Name, Host: v.State.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
 		Advice: b.Advice, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk,
-		Warnings: b.WarningDetails, Probes: true, HasDossier: true}
+		Warnings: b.WarningDetails}
 	r.JustCrashed = v.AfterCrash && time.Since(v.Started) < justCrashedFor
 	r.Strangers, r.StrangersAt = v.strangers()
 	for _, port := range bootstrap.ShutPorts(v.State) {

@@ -37,7 +37,8 @@ type Server struct {
 	view     atomic.Pointer[View]
 	decided  chan struct{} // closed by the first Publish
 	Requests chan Request
-	// Cancellations also offers the requests that cancel a recovery, for a loop that is busy with one.
+	// The loop does not read Requests while it builds a recovered cluster, but it does read Cancellations. So a request to
+	// cancel a recovery is offered on both channels, and arrives through one of them.
 	Cancellations chan Request
 	RollCalls     chan chan<- []string // the loop answers each with the IDs of the living boards
 	Started       time.Time            // when the agent started

@@ -70,9 +70,6 @@ func Prepare(ctx context.Context, app *cli.App, key ownerkey.Options, a signed.A
 	case err != nil && !board.Alive:
 		return nil, exit.New(exit.NoAgent, fmt.Errorf("%s is offline, so nothing was sent", board.Name),
 			problem.ActionOffline.Remedy(board.Name))
-	case problem.Refused(err).Remedy.Cause == problem.RemoteNoChanges.Code:
-		return nil, r.orLogIn(exit.Refuse(app.Laptop.Fleet.Boards()[0].Name+" runs Muster 0.5.0, which does not accept "+
-			"signed commands for one board", problem.ActionTooOld.Remedy()))
 	case err != nil:
 		return nil, r.orLogIn(err)
 	case len(r.Before.Keys) == 0:

@@ -23,10 +23,6 @@ func (g *Group) prepareUpload(ctx context.Context, snapshot string) (string, err
 	if err != nil {
 		return "", err
 	}
-	if effects == nil {
-		return "Warning: the board runs Muster 0.5.0, which restores neither the fleet's settings nor " +
-			"revocations from after the snapshot.\n", nil
-	}
 	if len(effects.Settings) > 0 {
 		g.Laptop.Fleet.ExpectRestarts()
 	}

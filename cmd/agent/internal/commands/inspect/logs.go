@@ -119,18 +119,10 @@ func (r *logReader) read(ctx context.Context) (lines []json.RawMessage, err erro
 
 func (r *logReader) fromFleet(ctx context.Context) (control.LogPage, error) {
 	page, err := r.Client().Logs(ctx, r.query)
-	switch {
-	case err == nil, errors.Is(err, control.ErrNoAgent):
+	if err == nil || errors.Is(err, control.ErrNoAgent) {
 		return page, err
-	case lacksRoute(err):
-		return page, problem.NoLogs.Refuses(fmt.Sprintf("cannot read the log of %s, because %s runs a version of Muster "+
-			"without this command", r.name, r.Reader().Speaker)).On(r.query.Board).Err()
 	}
 	return page, fmt.Errorf("cannot read the log of %s: %w", r.name, err)
-}
-
-func lacksRoute(err error) bool {
-	return problem.Of(err).Remedy.Cause == problem.RemoteNoChanges.Remedy().Cause
 }
 
 // fromThisBoard prefers the agent, because it also has the lines that did not fit into the run directory.
