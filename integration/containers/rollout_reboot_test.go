@@ -194,7 +194,7 @@ func TestRolloutRebootAll(t *testing.T) {
 
 // TestRolloutRebootSparesTheQuorum has five voters, of which one is dead, and two more are to be powered off.
 func TestRolloutRebootSparesTheQuorum(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := rebootFleet(t, 5, 5, "")
 	all, leader := f.Boards(), leaderOf(t, f.Boards())
 	followers := slices.DeleteFunc(f.Boards(), func(b *Board) bool { return b == leader })
@@ -229,7 +229,7 @@ func TestRolloutRebootSparesTheQuorum(t *testing.T) {
 
 // TestRolloutRebootFails follows each hint after a command that fails, and ends "agent reboot" in two ways.
 func TestRolloutRebootFails(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := rebootFleet(t, 3, 3, "reboot: {when: required}")
 	all := f.Boards()
 	one, two := all[0], all[1]

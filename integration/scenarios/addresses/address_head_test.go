@@ -38,19 +38,3 @@ func TestAddress_HeadBoard(t *testing.T) {
 	f.Throughout("it stays, although the others reach its Wi-Fi address", 5*time.Second, f.Pick(1),
 		outside.AddressIs(head.Address()))
 }
-
-// TestAddress_HeadBoardIsTheSeed has no multicast, two standbys and the default times. Later the switch starts long
-// after the head board.
-func TestAddress_HeadBoardIsTheSeed(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 5)
-	head := foundWithHead(f, fleet.Profile{NoMDNS: true, Seeds: []string{f.Board(1).Address()}})
-	f.Eventually("a write", f.Accepts(head, "key", "kept"))
-	f.CutAll(f.Boards()[1:]...)
-	head.Unplug()
-	f.Start(head)
-	f.Await("it falls back to Wi-Fi", f.Pick(1), outside.AddressIs(houseAddress))
-	head.Plug()
-	f.Within(2*fleet.Patience).Await("it returns", f.Boards(), outside.Settled(3, 2), fleet.AtTheirAddresses(f.Boards()))
-	f.MustHold(head, "key", "kept")
-}

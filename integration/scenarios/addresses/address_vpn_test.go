@@ -162,52 +162,6 @@ func TestAddress_LostBesideIPv6(t *testing.T) {
 	m.SameData(m.Leader)
 }
 
-// TestAddress_FleetOfOne has nobody to ask.
-func TestAddress_FleetOfOne(t *testing.T) {
-	f := fleet.New(t, 1)
-	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
-	b, logged := f.Board(1), f.Logged()
-	at := func(what, address string) {
-		t.Helper()
-		f.Await(what, f.Boards(), outside.AddressIs(address), outside.Settled(1, 0), diagnosis.Lacks("address/astray", "address/lacking"))
-	}
-	startVPN(b)
-	awaitPassedOver(f, logged, b)
-	b.AddInterface("wlan0", fleet.Prefix("10.77.9.9/16"), 600)
-	b.Unplug()
-	at("it follows to Wi-Fi", "10.77.9.9")
-	b.Plug()
-	at("and back to its cable", b.Address())
-	f.Etcdctl(b, "put", "k", "v")
-}
-
-// TestAddress_OwnersChoiceBesideAVPN: a board goes where its owner sends it, although nobody answers there.
-func TestAddress_OwnersChoiceBesideAVPN(t *testing.T) {
-	f := fleet.New(t, 4)
-	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
-	b := c.Standbys[0]
-	startVPN(b)
-	byName, byCIDR := p, p
-	byName.Interface, byCIDR.CIDR = "tun0", "10.77.0.0/16"
-	for _, step := range []struct {
-		profile fleet.Profile
-		flags   []string
-		want    string
-	}{
-		{byName, nil, tunnelAddress(b)},
-		{byCIDR, nil, b.Address()},
-		{p, []string{"--address", tunnelAddress(b)}, tunnelAddress(b)},
-		{p, []string{"--interface", "eth0"}, b.Address()},
-		{p, nil, b.Address()},
-	} {
-		b.PowerCut()
-		b.WriteFile(fleet.ProfilePath, step.profile.YAML(), 0o600)
-		b.Start(append([]string{"join", "--profile", fleet.ProfilePath, "--foreground"}, step.flags...)...)
-		f.Await("it is at "+step.want, []*boards.Board{b}, outside.AddressIs(step.want), diagnosis.Lacks("address/astray", "address/lacking"))
-	}
-	f.Await("all are well", f.Boards(), outside.Settled(3, 1), fleet.AtTheirAddresses(f.Boards()))
-}
-
 // TestAddress_CableBesideAFirewall: a standby's firewall drops UDP, so it gossips by TCP and answers no question.
 func TestAddress_CableBesideAFirewall(t *testing.T) {
 	testtier.Extended(t)

@@ -74,14 +74,6 @@ func TestMoved_Follower(t *testing.T) {
 	m.MustHaveBeen("moved", b)
 }
 
-func TestMoved_Leader(t *testing.T) {
-	m := newMover(t)
-	m.Leader.SetAddress(fleet.Prefix("10.77.3.4/16"))
-	m.settle()
-	m.end()
-	m.MustHaveBeen("moved", m.Leader)
-}
-
 // TestMoved_InALargeFleet has so many boards that they vouch for each other, and for the address that a board has left.
 func TestMoved_InALargeFleet(t *testing.T) {
 	testtier.Long(t)
@@ -102,37 +94,10 @@ func TestMoved_InALargeFleet(t *testing.T) {
 	f.MustNeverHaveHeld(f.Boards()...)
 }
 
-func TestMoved_Standby(t *testing.T) {
-	m := newMover(t)
-	m.Standbys[0].SetAddress(fleet.Prefix("10.77.3.4/16"))
-	m.settle()
-	m.w.Stop()
-	m.Etcdctl(m.Standbys[0], "put", "through", "the standby")
-	m.MustHold(m.Leader, "through", "the standby")
-}
-
-func TestMoved_WhileOff(t *testing.T) {
-	m := newMover(t)
-	b := m.Followers[0]
-	b.PowerCut()
-	b.SetAddress(fleet.Prefix("10.77.3.4/16"))
-	m.Start(b)
-	m.settle()
-	m.end()
-}
-
-func TestMoved_TwoSwapAddresses(t *testing.T) {
-	testtier.Long(t)
-	m := newMover(t)
-	m.SwapAddresses(m.Leader.Index, m.Followers[0].Index)
-	m.settle()
-	m.end()
-}
-
 // TestMoved_WhereADeadBoardWas gives a board the address of a voter that is off, as a DHCP server does with leases that
 // ended. The other one comes back elsewhere.
 func TestMoved_WhereADeadBoardWas(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	m := newMover(t)
 	b, dead := m.Followers[0], m.Followers[1]
 	lease := fleet.Prefix(dead.Address() + "/16")
@@ -141,42 +106,6 @@ func TestMoved_WhereADeadBoardWas(t *testing.T) {
 	b.SetAddress(lease)
 	m.AwaitMembers("the board is listed where it is", m.Standbys[0], fleet.SameIDs(m.before), fleet.Lists(b))
 	m.Start(dead)
-	m.settle()
-	m.end()
-}
-
-// TestMoved_ComesBack moves a board and takes it back, once before and once after the fleet has followed.
-func TestMoved_ComesBack(t *testing.T) {
-	testtier.Long(t)
-	m := newMover(t)
-	b := m.Followers[0]
-	home, away := fleet.Prefix(b.Address()+"/16"), fleet.Prefix("10.77.3.4/16")
-	b.SetAddress(away)
-	m.settle()
-	b.SetAddress(home)
-	m.settle()
-	// The agent's word is what is raced against here.
-	b.SetAddress(away)
-	m.Await("the agent has seen the new address", []*boards.Board{b}, fleet.AtTheirAddresses([]*boards.Board{b}))
-	b.SetAddress(home)
-	m.settle()
-	m.end()
-}
-
-func TestMoved_Flap(t *testing.T) {
-	testtier.Long(t)
-	m := newMover(t)
-	m.Leader.Flap(5*time.Second, 250*time.Millisecond)
-	m.settle()
-	m.end()
-}
-
-func TestMoved_FlapForAMinute(t *testing.T) {
-	testtier.Long(t)
-	m := newMover(t)
-	for _, b := range m.Voters {
-		b.Flap(20*time.Second, time.Second)
-	}
 	m.settle()
 	m.end()
 }

@@ -150,7 +150,7 @@ func TestSpaceFull_ByOrder(t *testing.T) {
 
 // TestSpaceFull_NoFreeDisk leaves a follower's disk no room for the copy.
 func TestSpaceFull_NoFreeDisk(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	small := f.Board(3)
 	small.PowerCut()

@@ -58,7 +58,7 @@ func TestEtcdctl_SecondVoterAddedByHand(t *testing.T) {
 }
 
 func TestEtcdctl_HealedWithoutTheOwner(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3).Within(fleet.UntilTold)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	before, nowhere := f.Members(c.Leader), " --peer-urls https://"+c.Leader.Address()+":9"

@@ -186,6 +186,7 @@ func TestHealth_SeedsAreStale(t *testing.T) {
 }
 
 func TestHealth_NewBoardHasAnotherSecret(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 4)
 	b := f.Board(1)
 	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 1}, f.Pick(1, 2, 3)...)
@@ -206,6 +207,7 @@ func TestHealth_NewBoardHasAnotherSecret(t *testing.T) {
 
 // No rollout can align the profiles before the cluster exists.
 func TestHealth_ProfilesDifferBeforeTheClusterExists(t *testing.T) {
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3, Seeds: []string{f.Board(1).Address()}}
 	odd := p

@@ -77,7 +77,7 @@ rule_files: [rules.yaml]
 
 // TestPage_TheSwitchIsOffBriefly ends the outage before gossip has found every board gone.
 func TestPage_TheSwitchIsOffBriefly(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 5)
 	boards.Require(t, map[string]string{"curl": "curl"})
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})

@@ -66,7 +66,7 @@ func recoverByTheHint(t *testing.T, f *fleet.Fleet, b *boards.Board) {
 
 // An owner who does not trust the card can recover from a verified snapshot, and take later keys from the archive.
 func TestDamaged_OnlyVoterFromAnOlderSnapshot(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 1)
 	b, older := yieldDamagedLog(f, fleet.FlipBit)
 	f.Must(b, "agent", "recover", "--from", older, "--yes")

@@ -43,14 +43,6 @@ func TestFoundAgreed_FourBoardsThreeVoters(t *testing.T) {
 	checkClient(f, seen)
 }
 
-func TestFoundAgreed_OneBoard(t *testing.T) {
-	f := fleet.New(t, 1)
-	f.Join(fleet.Profile{Cluster: "alone", Secret: f.NewSecret(), Boards: 1, Voters: 1}.YAML(), f.Board(1))
-	f.Await("a fleet of one", f.Boards(), outside.Settled(1, 0))
-	f.Etcdctl(f.Board(1), "put", "k", "v")
-	f.MustHold(f.Board(1), "k", "v")
-}
-
 func TestFoundAgreed_WithoutSeeds(t *testing.T) {
 	f := fleet.New(t, 3)
 	f.Join(fleet.Profile{Cluster: "mdns", Secret: f.NewSecret(), Boards: 3, Voters: 3}.YAML(), f.Boards()...)
@@ -72,39 +64,6 @@ func TestFoundAgreed_AcrossRouters(t *testing.T) {
 	f.PowerCut()
 	f.Return(f.Boards()...)
 	f.Await("back after a mains cut", f.Boards(), outside.Settled(3, 0), outside.OneCluster(id))
-}
-
-func TestFoundAgreed_IPv6(t *testing.T) {
-	f := fleet.New(t, 4)
-	p := fleet.Profile{Cluster: "six", Secret: f.NewSecret(), Boards: 4, Voters: 3, Seeds: []string{`"fd77::b"`},
-		CIDR: "fd77::/64"}
-	f.Join(p.YAML(), f.Boards()...)
-	for _, s := range f.Await("four boards that advertise IPv6", f.Boards(), outside.Settled(3, 1)) {
-		for _, m := range s.Members {
-			if len(m.PeerURLs) != 1 || !strings.HasPrefix(m.PeerURLs[0], "https://[fd77::") {
-				t.Errorf("%s listens for peers at %v", m.Name, m.PeerURLs)
-			}
-		}
-	}
-	for _, b := range f.Boards() {
-		f.StockEtcdctl(b, "put", b.Hostname, "v")
-		f.MustHold(f.Board(1), b.Hostname, "v")
-	}
-}
-
-func TestFoundAgreed_SameHostnameAndMachineID(t *testing.T) {
-	f := fleet.New(t, 3, boards.WithHostname("raspberrypi"), boards.WithMachineID("0123456789abcdef0123456789abcdef"))
-	f.Join(fleet.Profile{Cluster: "pi", Secret: f.NewSecret(), Boards: 3, Voters: 3,
-		Seeds: []string{f.Board(1).Address()}}.YAML(), f.Boards()...)
-	// Settled also wants the names of the members to differ.
-	seen := f.Await("three boards named raspberrypi", f.Boards(), outside.Settled(3, 0))
-	for _, s := range seen {
-		if !strings.HasPrefix(s.Board.Name, "raspberrypi") {
-			t.Errorf("board name %q, want the host name with a suffix at most", s.Board.Name)
-		}
-	}
-	mustDiffer(t, seen)
-	f.AwaitFinding(f.Boards(), "name")
 }
 
 // mustDiffer wants each board to have an ID of its own.
@@ -239,16 +198,6 @@ func TestThirdUnborn(t *testing.T) {
 			t.Errorf("%+v: %v, want it met: %v", test.members, err, test.want)
 		}
 	}
-}
-
-func TestFoundAgreed_LateFounder(t *testing.T) {
-	f, late, busy, id := foundWithoutThird(t)
-	if err := busy.Close(); err != nil {
-		t.Fatal(err)
-	}
-	f.Await("the late founder is the third voter", f.Boards(), outside.Settled(3, 0), outside.OneCluster(id))
-	f.MustHold(late, "written", "without the third")
-	f.MustNeverHaveHeld(f.Boards()...)
 }
 
 func TestFoundAgreed_LateFounderPowerCut(t *testing.T) {

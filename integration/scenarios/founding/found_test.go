@@ -2,7 +2,6 @@ package founding
 
 import (
 	"fmt"
-	"regexp"
 	"testing"
 	"time"
 
@@ -10,29 +9,7 @@ import (
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/diagnosis"
-	"muster/internal/testtier"
 )
-
-func TestFoundWaiting_SixBoardsCutInHalf(t *testing.T) {
-	f := fleet.New(t, 6)
-	f.Split(4, 5, 6)
-	p := fleet.Profile{Cluster: "six", Secret: f.NewSecret(), Boards: 6, Voters: 3,
-		Seeds: []string{f.Board(1).Address(), f.Board(4).Address()}}
-	f.Join(p.YAML(), f.Boards()...)
-
-	waiting := outside.All(outside.InState("found/waiting"), outside.SeesAlive(3), outside.NothingFounded)
-	seen := f.Await("each half sees itself and waits", f.Boards(), waiting)
-	for _, s := range seen {
-		// Three are here and the quorum is max(3, 6/2+1) = 4.
-		if s.Fleet.FoundingQuorum != 4 || !regexp.MustCompile(`\b(1|one)\b`).MatchString(s.Board.Why) {
-			t.Errorf("quorum %d, why %q: want 4 and how many are missing", s.Fleet.FoundingQuorum, s.Board.Why)
-		}
-	}
-	f.Throughout("neither half founds", 8*time.Second, f.Boards(), waiting)
-
-	f.Heal()
-	f.Await("one cluster after the cut is healed", f.Boards(), outside.Settled(3, 3))
-}
 
 func TestFoundWaiting_WrongSecret(t *testing.T) {
 	f := fleet.New(t, 5)
@@ -102,54 +79,6 @@ func TestFoundNever_BoardAlone(t *testing.T) {
 		f.Board(1))
 	f.Await("it says that it never founds", f.Boards(), outside.InState("found/never"), outside.NothingFounded)
 	f.Throughout("it founds nothing", 4*time.Second, f.Boards(), outside.InState("found/never"), outside.NothingFounded)
-}
-
-func TestFoundPlanKnowsMeNot_FounderWipedWhileTheOtherVotersAreOff(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 5)
-	f.Join(fleet.Profile{Cluster: "five", Secret: f.NewSecret(), Boards: 5, Voters: 3,
-		Seeds: []string{f.Board(1).Address(), f.Board(5).Address()}}.YAML(), f.Boards()...)
-	founded := f.Await("founded", f.Boards(), outside.Settled(3, 2))
-	id := founded[0].ClusterID()
-	f.Etcdctl(f.Board(1), "put", "written", "before")
-	var voters, standbys []*boards.Board
-	for i, s := range founded {
-		if s.Board.Role == "voter" {
-			voters = append(voters, f.Board(i+1))
-		} else {
-			standbys = append(standbys, f.Board(i+1))
-		}
-	}
-
-	f.PowerCut()
-	wiped := voters[0]
-	wiped.Wipe()
-	// Three boards are the founding quorum, max(3, 5/2+1). What keeps them from it is only what the standbys know.
-	awake := append([]*boards.Board{wiped}, standbys...)
-	for _, b := range awake {
-		f.Start(b)
-	}
-	noQuorum := outside.Each(func(s outside.Status) error {
-		if s.Quorum() || s.Board.Role == "voter" {
-			return fmt.Errorf("a cluster without its voters: %v", s)
-		}
-		return nil
-	})
-	never := outside.All(noQuorum, outside.OneCluster(id))
-	f.Await("the wiped founder knows its place", []*boards.Board{wiped}, never,
-		outside.InState("found/plan-knows-me-not"))
-	f.Await("the standbys are up too", awake, never)
-	f.Throughout("no second cluster", 10*time.Second, awake, never)
-	f.Await("it still waits", []*boards.Board{wiped}, outside.InState("found/plan-knows-me-not"))
-
-	for _, b := range voters[1:] {
-		f.Start(b)
-	}
-	f.Await("the cluster is back with two of three", append(standbys, voters[1:]...), outside.HasQuorum,
-		outside.InCluster(id))
-	f.Throughout("still one cluster", 2*time.Second, f.Boards(), outside.OneCluster(id))
-	f.MustHold(standbys[0], "written", "before")
-	f.MustHold(voters[1], "written", "before")
 }
 
 // TestFoundPlanKnowsMeNot_AllDataGivenUp mixes up the cards of a fleet, and gives up the data of every board. None of

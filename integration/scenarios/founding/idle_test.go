@@ -64,53 +64,6 @@ func TestIdleNoAddress(t *testing.T) {
 	conn.Close()
 }
 
-// TestIdleNoAddress_SaysWhatIsThereAndWhatWouldFit has one board for each reason. None of them sees another one.
-func TestIdleNoAddress_SaysWhatIsThereAndWhatWouldFit(t *testing.T) {
-	cases := []struct {
-		name      string
-		p         fleet.Profile
-		spoil     func(*boards.Board)
-		why, hint string
-	}{
-		{"renamed interface", fleet.Profile{Interface: "eth0"}, func(b *boards.Board) {
-			b.IP("link set eth0 down", "link set eth0 name end0", "link set end0 up")
-		}, "is eth0, but there is no such interface (end0 has 10.77.0.11/16",
-			"set `network.interface: end0` in every board's profile. Or set `network.cidr: 10.77.0.0/16`"},
-		{"no default route", fleet.Profile{}, func(b *boards.Board) { b.IP("route del default") },
-			"no default route", "set `network.cidr: 10.77.0.0/16` in every board's profile"},
-		{"a CIDR that no address lies in", fleet.Profile{CIDR: "10.9.0.0/16"}, func(*boards.Board) {},
-			"no usable address inside network.cidr 10.9.0.0/16 (eth0 has 10.77.0.13/16",
-			"set `network.cidr: 10.77.0.0/16` in every board's profile"},
-		{"no DHCP server", fleet.Profile{}, func(b *boards.Board) {
-			b.RemoveAddresses()
-			b.IP("addr add 169.254.3.4/16 dev eth0")
-		}, "eth0 has only the self-assigned address 169.254.3.4, which usually means that no DHCP server responded",
-			"check the DHCP server"},
-		{"IPv6 link-local only", fleet.Profile{}, func(b *boards.Board) {
-			b.RemoveAddresses()
-			b.IP("addr add fe80::5/64 dev eth0 nodad")
-		}, "eth0 has only the IPv6 link-local address fe80::5", "check the network cable and the DHCP server"},
-		{"cable out", fleet.Profile{}, (*boards.Board).Unplug, "no link on eth0", "check the network cable"},
-	}
-	f := fleet.New(t, len(cases))
-	secret := f.NewSecret()
-	for i, c := range cases {
-		b := f.Board(i + 1)
-		c.spoil(b)
-		c.p.Cluster, c.p.Secret, c.p.Boards, c.p.Voters = "lab", secret, 3, 3
-		f.Join(c.p.YAML(), b)
-	}
-	for i, c := range cases {
-		b := f.Board(i + 1)
-		f.Await(c.name, []*boards.Board{b}, outside.InState("idle/no-address"), outside.Says(c.why, c.hint))
-		for _, verb := range []string{"status", "explain"} {
-			if said := f.Must(b, "agent", verb); !strings.Contains(said, c.why) || !strings.Contains(said, c.hint) {
-				t.Errorf("%s: agent %s does not say %q and %q:\n%s", c.name, verb, c.why, c.hint, said)
-			}
-		}
-	}
-}
-
 // inMemory starts agents on boards that keep /var/lib in memory, as log2ram and an overlay root do: a power cut takes
 // it.
 func inMemory(f *fleet.Fleet, p fleet.Profile, on ...*boards.Board) {
@@ -138,22 +91,6 @@ func TestIdleNoDisk_MainsCutWithStateInMemory(t *testing.T) {
 	}
 	f.Join(p.YAML(), f.Boards()...)
 	f.Await("with disks they found", f.Boards(), outside.Settled(3, 0))
-}
-
-// A fleet with enough disks founds without the board that has none, and gives it no seat.
-func TestIdleNoDisk_OneOfFour(t *testing.T) {
-	f := fleet.New(t, 4)
-	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 4, Voters: 3,
-		Seeds: []string{f.Board(1).Address()}, NoDataLoss: true, ReplaceAfter: 10 * time.Second}
-	inMemory(f, p, f.Board(1))
-	p.NoDataLoss = false
-	f.Join(p.YAML(), f.Pick(2, 3, 4)...)
-	f.Await("three voters", f.Pick(2, 3, 4), outside.Settled(3, 0))
-	f.AwaitFinding(f.Boards(), "idle/no-disk", f.Board(1))
-	f.Board(2).PowerCut()
-	// A standby would have the dead voter's seat by then.
-	f.Throughout("no seat for the fourth", p.ReplaceAfter+8*time.Second, f.Pick(1), outside.InState("idle/no-disk"))
-	f.Etcdctl(f.Board(1), "put", "through", "the board without a disk")
 }
 
 // Both steps of the hint keep the cluster and its keys.

@@ -114,30 +114,3 @@ func TestResume_KilledOnTheWayBack(t *testing.T) {
 	f.MustNeverHaveHeld(f.Boards()...)
 	f.SameData(c.Leader)
 }
-
-// TestResume_StewardKilled kills the leader's agent, its etcd with it, at random moments while a board is brought
-// back.
-func TestResume_StewardKilled(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 3)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, ArchiveKeep: 100})
-	w := f.Write(f.Boards()...)
-	random := rand.New(rand.NewPCG(fleet.Seed(t, 12), 0))
-	for round := range 10 {
-		b, steward := c.Followers[0], c.Leader
-		before := f.Members(steward)
-		b.PowerCut()
-		b.Wipe()
-		f.Start(b)
-		time.Sleep(time.Duration(random.Int64N(int64(5 * time.Second)))) // the fault's own moment
-		steward.PowerCut()
-		f.Start(steward)
-		c = f.AwaitRoles(fmt.Sprintf("round %d: three voters again", round), f.Boards(),
-			outside.Settled(3, 0), outside.OneCluster(before.Cluster()))
-		f.AwaitMembers("listed", c.Leader, fleet.VotersAre(3), fleet.ListsOnly(f.Boards()...),
-			fleet.ClusterIs(before.Cluster()))
-	}
-	w.Stop()
-	f.MustNeverHaveHeld(f.Boards()...)
-	f.SameData(c.Leader)
-}

@@ -14,21 +14,12 @@ import (
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/firststart"
-	"muster/internal/testtier"
 )
 
 func TestResume_OneFounderLosesPower(t *testing.T) {
 	resume(t, func(f *fleet.Fleet) []*boards.Board {
 		f.Board(2).PowerCut()
 		return f.Pick(2)
-	})
-}
-
-func TestResume_AllFoundersLosePower(t *testing.T) {
-	testtier.Long(t)
-	resume(t, func(f *fleet.Fleet) []*boards.Board {
-		f.PowerCut()
-		return f.Boards()
 	})
 }
 

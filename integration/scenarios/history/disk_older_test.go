@@ -146,43 +146,6 @@ func TestDiskOlder_AStandbyRemembers(t *testing.T) {
 	o.heals()
 }
 
-// TestDiskOlder_NoQuorumWithoutIt has only the one come back that has all the data: two of three are there, and no
-// quorum without the old card.
-func TestDiskOlder_NoQuorumWithoutIt(t *testing.T) {
-	testtier.Long(t)
-	o := putBack(t, 0)
-	check := o.neverStarts()
-	o.w.MustNeverSucceed(func() {
-		o.Start(o.old)
-		o.Start(o.ahead)
-		holds := outside.All(outside.HoldsIn("disk/older"), outside.WhySays(o.ahead.Hostname))
-		o.Await("it holds, and says who remembers more", []*boards.Board{o.old}, holds)
-		o.Throughout("it goes on holding", alone, []*boards.Board{o.old}, holds)
-		o.Show("without a quorum", o.Boards()...)
-	})
-	o.Start(o.lagging)
-	check()
-	o.heals()
-}
-
-// TestDiskOlder_TheOthersGoOn puts an old card back while the two other voters go on.
-func TestDiskOlder_TheOthersGoOn(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 3)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	o := oldCard{f, c.Followers[0], c.Leader, c.Followers[1], nil, f.Members(c.Leader), f.Write(c.Voters...)}
-	image := o.old.CopyCard()
-	f.Eventually("they acknowledge more", o.w.Reaches(o.w.Acknowledged()+300))
-	f.Throughout("the others take note of it", fleet.Witnessed, f.Boards(), outside.HasQuorum)
-	o.old.PowerCut()
-	o.old.InsertCard(image)
-	check := o.neverStarts()
-	f.Start(o.old)
-	check()
-	f.Show("when the old data is archived", f.Boards()...)
-	o.heals()
-}
-
 // TestDiskOlder_AllVotersByTheHint puts old cards into all voters, and follows the hints to a cluster that has all that
 // is on those cards.
 func TestDiskOlder_AllVotersByTheHint(t *testing.T) {

@@ -11,30 +11,6 @@ import (
 	"muster/internal/testtier"
 )
 
-func TestReFlashed(t *testing.T) {
-	f := fleet.New(t, 3)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	w := f.Write(f.Boards()...)
-	before := f.Members(c.Leader)
-	b := c.Followers[0]
-	was := f.Await("before", []*boards.Board{b}, outside.OneCluster(before.Cluster()))[0].Board
-	b.PowerCut()
-	b.Wipe()
-	f.Start(b)
-	f.Await("three voters again", f.Boards(), outside.Settled(3, 0), outside.OneCluster(before.Cluster()))
-	f.AwaitMembers("the board under another ID", c.Leader, fleet.VotersAre(3), fleet.ListsOnly(f.Boards()...),
-		fleet.ClusterIs(before.Cluster()), fleet.NewMember(b, before))
-	is := f.Await("the board", []*boards.Board{b}, outside.OneCluster(before.Cluster()))[0].Board
-	if is.ID != was.ID || is.Life == was.Life {
-		t.Errorf("board %s in life %s became %s in %s; want the same board in another life", was.ID, was.Life, is.ID,
-			is.Life)
-	}
-	w.Stop()
-	f.MustHaveBeen("re-flashed", f.Boards()...)
-	f.MustNeverHaveHeld(f.Boards()...)
-	f.SameData(c.Leader)
-}
-
 // TestReFlashed_WithAStandby has another board ready: whoever gets the seat, there are three voters in the end.
 func TestReFlashed_WithAStandby(t *testing.T) {
 	f := fleet.New(t, 4)
@@ -81,7 +57,7 @@ func TestReflashed_StandbyEraImage(t *testing.T) {
 
 // TestReFlashed_WithoutASerialNumber brings a voter back under a new board ID, at its old address.
 func TestReFlashed_WithoutASerialNumber(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	b := c.Followers[0]

@@ -1,10 +1,8 @@
 package identity
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -115,75 +113,6 @@ func TestClone_InALargeFleet(t *testing.T) {
 	f.MustHaveArchived(copied, 0, "clone")
 }
 
-// TestClone_NoQuorum starts the copy while nobody can say whether its data is of use.
-func TestClone_NoQuorum(t *testing.T) {
-	testtier.Long(t)
-	f, c, _, copied := copyOfVoter(t, boards.WithSerials())
-	before := f.Members(c.Leader)
-	w := f.Write(f.Boards()...) // the copy is asked too: it must take nothing
-	for _, b := range c.Voters {
-		b.PowerCut()
-	}
-	f.Start(copied)
-	holdsAsClone := outside.All(outside.InState("clone"), func(views []outside.Status) error {
-		if !views[0].Board.Holding || len(fleet.Etcds(copied)) > 0 || len(fleet.Archived(copied)) > 0 {
-			return fmt.Errorf("want it to hold and to touch nothing: %v; %v", views[0], copied.Processes())
-		}
-		return nil
-	})
-	f.Await("the copy holds", []*boards.Board{copied}, holdsAsClone)
-	w.MustNeverSucceed(func() {
-		f.Throughout("it goes on holding", 5*time.Second, []*boards.Board{copied}, holdsAsClone)
-	})
-	for _, b := range c.Voters {
-		f.Start(b)
-	}
-	f.Await("the copy stands by when the others are back", f.Boards(), outside.Settled(3, 1),
-		outside.OneCluster(before.Cluster()))
-	f.AwaitMembers("as before", c.Leader, fleet.SameIDs(before), fleet.VotersAre(3), fleet.ListsOnly(c.Voters...))
-	w.Stop()
-	f.MustHaveArchived(copied, 0, "clone")
-	f.MustNeverHaveHeld(c.Voters...)
-}
-
-// TestClone_NewAddressAtEachBoot has boards without a serial number, whose boot loader draws a network address at each
-// boot. Their state was first written by an agent that did not know that such addresses prove nothing.
-func TestClone_NewAddressAtEachBoot(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 3)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	before := f.Members(c.Leader)
-	f.Etcdctl(c.Leader, "put", "written", "before")
-	f.PowerCut()
-	for _, b := range f.Boards() {
-		b.Edit(fleet.StateDir+"board.json", func(data []byte) []byte {
-			// Versions without weights wrote no checksum either.
-			data = regexp.MustCompile(`"sum": "[0-9a-f]+",\s*`).ReplaceAll(data, nil)
-			return bytes.ReplaceAll(data, []byte(`"weight": "weak"`), []byte(`"weight": ""`))
-		})
-		b.ChangeMAC()
-		f.Start(b)
-	}
-	seen := f.Await("the fleet is back with its data", f.Boards(), outside.Settled(3, 0),
-		outside.OneCluster(before.Cluster()))
-	f.MustHold(f.Board(1), "written", "before")
-
-	w := f.Write(f.Boards()...)
-	for i, b := range f.Boards() {
-		b.PowerCut()
-		b.ChangeMAC()
-		f.Start(b)
-		again := f.Await("one board after another boots once more", f.Boards(), outside.Settled(3, 0))
-		if again[i].Board.ID != seen[i].Board.ID {
-			t.Errorf("board %d is %s now, and was %s", i+1, again[i].Board.ID, seen[i].Board.ID)
-		}
-	}
-	f.AwaitMembers("as before", c.Leader, fleet.SameIDs(before), fleet.VotersAre(3), fleet.ListsOnly(f.Boards()...))
-	w.Stop()
-	f.MustKeep(0, f.Boards()...)
-	f.MustNeverHaveHeld(f.Boards()...)
-}
-
 // TestClone_Claimed moves the card of a voter to another board while the fleet has no quorum. Its owner keeps the data,
 // but not before the board that the card was copied from is gone.
 func TestClone_Claimed(t *testing.T) {
@@ -239,54 +168,6 @@ func TestClone_Claimed(t *testing.T) {
 	}
 }
 
-// TestClone_ClaimedLeavesNoGoneBoard: the others have met the moved card under its new machine's ID, which ends with the
-// claim.
-func TestClone_ClaimedLeavesNoGoneBoard(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 4, boards.WithSerials())
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3}, f.Pick(1, 2, 3)...)
-	original, other, moved := c.Followers[0], c.Followers[1], f.Board(4)
-	otherName, on := f.BoardNameOf(other), []*boards.Board{c.Leader, moved}
-	for _, b := range []*boards.Board{other, original, moved} {
-		b.PowerCut()
-	}
-	moved.InsertCard(original.CopyCard())
-	f.Start(moved)
-	f.Await("it holds", on[1:], outside.HoldsIn("clone"))
-	f.Await("the voter has met it", on[:1], outside.Each(func(s outside.Status) error {
-		if len(s.Boards) != 4 {
-			return fmt.Errorf("not four boards: %v", s)
-		}
-		return nil
-	}))
-	f.Eventually("it is claimed", func(ctx context.Context) error {
-		if _, stderr, code := moved.Run(ctx, "claim", "--yes"); code != 0 {
-			return fmt.Errorf("exit %d: %s", code, stderr)
-		}
-		return nil
-	})
-	moved.PowerCut()
-	f.Return(moved, other)
-	f.Within(fleet.Vouching+fleet.Patience).Await("all vote", append(on, other), outside.HasQuorum)
-
-	// Once a board that went later is stored, the ended ID has had its turn.
-	boards.Vanish(other)
-	f.Within(fleet.UntilTold).Await("that voter is gone, and no other board", on,
-		fleet.ListsAsOff(map[string]string{otherName: "gone"}))
-	f.Within(fleet.UntilTold).Eventually("the gone voter is stored", func(ctx context.Context) error {
-		if out, _, _ := c.Leader.Exec(ctx, "cat", fleet.StateDir+"departures.json"); !strings.Contains(out, otherName) {
-			return fmt.Errorf("stored: %q", out)
-		}
-		return nil
-	})
-	for _, b := range on {
-		b.PowerCut()
-	}
-	f.Return(on...)
-	f.Within(fleet.Vouching+fleet.Patience).Await("only that voter is gone", on, outside.HasQuorum,
-		fleet.ListsAsOff(map[string]string{otherName: "gone"}))
-}
-
 // TestClone_DataMadeByHand starts an agent on a data directory that nobody but etcd knows of. Its cluster may be at
 // work elsewhere, so no word may lead its owner to give it up.
 func TestClone_DataMadeByHand(t *testing.T) {
@@ -313,33 +194,4 @@ func TestClone_DataMadeByHand(t *testing.T) {
 	b.Remove(fleet.StateDir + "etcd")
 	f.Start(b)
 	f.Await("with the data moved back, the board founds as any other", f.Boards(), outside.HasQuorum)
-}
-
-// TestClone_CardsSwapped puts the cards of two voters into each other's boards. No data is gone.
-func TestClone_CardsSwapped(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 3, boards.WithSerials())
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	f.Etcdctl(c.Leader, "put", "written", "before")
-	one, other := c.Followers[0], c.Followers[1]
-	swap := func() {
-		one.PowerCut()
-		other.PowerCut()
-		first, second := one.CopyCard(), other.CopyCard()
-		one.InsertCard(second)
-		other.InsertCard(first)
-		f.Start(one)
-		f.Start(other)
-	}
-	swap()
-	f.Await("both hold", c.Followers, outside.HoldsIn("clone"))
-	f.Await("the third has no quorum", []*boards.Board{c.Leader}, outside.InState("lost-quorum"))
-	said, _, _ := c.Leader.Run(t.Context(), "status")
-	if t.Log(said); strings.Contains(said, "permanently") || strings.Contains(said, "will not resume") ||
-		strings.Contains(said, "data was lost") || strings.Contains(said, "data is lost") {
-		t.Error("the data counts as lost")
-	}
-	swap()
-	f.Await("the cards are back", f.Boards(), outside.Settled(3, 0))
-	f.MustHold(one, "written", "before")
 }

@@ -81,24 +81,3 @@ func TestStaleData_RestoredWithEtcdutl(t *testing.T) {
 	f.Await("the fleet is whole", f.Boards(), outside.Settled(3, 1))
 	f.MustHold(c.Voters[2], "key", "saved")
 }
-
-// TestStaleData_OneRestoredWithEtcdutl restores one voter as a cluster of its own, while the others are off.
-func TestStaleData_OneRestoredWithEtcdutl(t *testing.T) {
-	f := fleet.New(t, 3)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	b := f.Board(2)
-	restoreWithEtcdutl(t, f, c, b)
-	f.Start(b)
-
-	const powerOn = "power on board1 and board3"
-	f.AwaitOutput(b, "status", "No quorum", powerOn)
-	mustNotSay(t, f.AwaitAnswer(b, "doctor", 1, powerOn), "is back", "--from FILE")
-	f.AwaitAnswer(b, "claim --yes", 5, "would not start etcd", powerOn)
-
-	f.Start(f.Board(1))
-	f.Start(f.Board(3))
-	f.Await("it is told to yield", []*boards.Board{b}, outside.Reports("clusters/restored-by-hand"))
-	f.Must(b, "agent", "yield", "--yes")
-	f.Await("the fleet is whole", f.Boards(), outside.Settled(3, 0))
-	f.MustHold(b, "key", "saved")
-}

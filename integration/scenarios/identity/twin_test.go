@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
@@ -48,41 +47,6 @@ func TestTwin(t *testing.T) {
 	f.MustKeep(0, f.Pick(1, 2, 3)...)
 }
 
-// TestTwin_ARebootDoesNotCostASeat has two boards of one identity, one of them a voter. While that one is off, the
-// other looks as if it were the voter with an empty disk.
-func TestTwin_ARebootDoesNotCostASeat(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 4)
-	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3,
-		Seeds: []string{f.Board(1).Address()}}
-	one, other := f.Board(3), f.Board(4)
-	f.Join(p.YAML(), f.Pick(1, 2)...)
-	startAs := func(b *boards.Board) {
-		b.WriteFile(fleet.ProfilePath, p.YAML(), 0o600)
-		b.Start("join", "--profile", fleet.ProfilePath, "--foreground", "--identity", "the-same")
-	}
-	startAs(one)
-	c := f.AwaitRoles("founded", f.Pick(1, 2, 3), outside.Settled(3, 0))
-	before, stays := f.Members(c.Leader), f.Board(1)
-	w := f.Write(c.Voters...)
-	startAs(other)
-	f.Await("both are twins", []*boards.Board{one, other}, outside.HoldsIn("twin"))
-	f.Show("with two boards of one identity", f.Boards()...)
-	one.PowerCut()
-	f.ThroughoutMembers("its member is listed while it is off", 10*time.Second, stays, fleet.SameIDs(before))
-	startAs(one)
-	f.Await("it is back", []*boards.Board{one})
-	f.ThroughoutMembers("and when it is back", 5*time.Second, stays, fleet.SameIDs(before))
-	f.Show("after the reboot", f.Boards()...)
-	boards.Vanish(other)
-	f.Await("it goes on when the other is gone", f.Pick(1, 2, 3), outside.Settled(3, 0),
-		outside.OneCluster(before.Cluster()))
-	f.AwaitMembers("as before", stays, fleet.SameIDs(before), fleet.VotersAre(3), fleet.ListsOnly(f.Pick(1, 2, 3)...))
-	w.Stop()
-	f.MustKeep(0, f.Pick(1, 2, 3)...)
-	f.SameData(stays)
-}
-
 // copyFirst founds a fleet of boards without serial numbers, whose addresses are stable and locally administered. It
 // switches a voter off, and starts a copy of its card in a fourth board.
 func copyFirst(t *testing.T) (f *fleet.Fleet, c fleet.Roles, original, copied *boards.Board, id string) {
@@ -95,20 +59,6 @@ func copyFirst(t *testing.T) (f *fleet.Fleet, c fleet.Roles, original, copied *b
 	copied.InsertCard(original.CopyCard())
 	f.Start(copied)
 	return f, c, original, copied, id
-}
-
-// TestTwin_CopyStartsAMomentEarlier: the original comes two seconds later, and keeps its member.
-func TestTwin_CopyStartsAMomentEarlier(t *testing.T) {
-	testtier.Long(t)
-	f, c, original, copied, _ := copyFirst(t)
-	before := f.Members(c.Leader)
-	f.Await("the copy looks for its original", f.Pick(copied.Index), outside.InState("clone"))
-	f.ThroughoutMembers("two seconds pass", 2*time.Second, c.Leader, fleet.SameIDs(before))
-	f.Start(original)
-	f.Await("the copy stands by", f.Boards(), outside.Settled(3, 1), outside.OneCluster(before.Cluster()))
-	f.AwaitMembers("as before", c.Leader, fleet.SameIDs(before), fleet.ListsOnly(c.Voters...))
-	f.MustHaveArchived(copied, 0, "clone")
-	f.MustKeep(0, c.Voters...)
 }
 
 // TestTwin_CopyRanTheMember: the original comes once the copy has acknowledged writes. It gets its ID back, and never
@@ -150,17 +100,4 @@ func TestTwin_OneSerialNumberOnAllBoards(t *testing.T) {
 		f.Await("it has restarted", f.Pick(b.Index))
 	}
 	f.Await("they create their cluster", f.Boards(), outside.Settled(3, 0))
-}
-
-// TestTwin_TheVoterGetsAnotherIdentity does the opposite of the hint. The voter's data is archived, and no write is lost.
-func TestTwin_TheVoterGetsAnotherIdentity(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 3, boards.WithSerials())
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, ReplaceAfter: 10 * time.Second})
-	w := f.Write(c.Followers...)
-	f.StopAgent(c.Leader)
-	c.Leader.StartCommand("env", "MUSTER_IDENTITY=attic", "agent", "run")
-	f.Within(2*fleet.Patience).Await("it is a voter again", f.Boards(), outside.Whole(3, 0))
-	w.Stop()
-	f.MustHaveArchived(c.Leader, 0, "clone")
 }

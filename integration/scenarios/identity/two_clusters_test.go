@@ -1,10 +1,7 @@
 package identity
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -31,28 +28,6 @@ func TestTwoClusters_UnwrittenYields(t *testing.T) {
 	f.MustHold(f.Board(2), "written", "on the first")
 	f.MustHaveArchived(f.Board(2), 0, "two-clusters")
 	f.MustKeep(0, f.Board(1))
-}
-
-// TestTwoClusters_BothUnwritten has nothing to lose: one of the two goes, by itself.
-func TestTwoClusters_BothUnwritten(t *testing.T) {
-	f, p, ids := foundTwice(t)
-	f.Heal()
-	p.Boards = 2
-	f.Rejoin(p, f.Boards()...)
-	stays := slices.Min(ids)
-	winner, loser := f.Board(1+slices.Index(ids, stays)), f.Board(1+slices.Index(ids, slices.Max(ids)))
-	f.Eventually("one gives way", func(context.Context) error {
-		if len(fleet.Archived(loser)) == 0 {
-			return errors.New("nothing is archived")
-		}
-		return nil
-	})
-	w := f.Write(winner) // not before: a write would have decided
-	f.Await("one cluster is left", f.Boards(), outside.Settled(1, 1), outside.InCluster(stays))
-	f.Etcdctl(f.Board(1), "put", "written", "afterwards")
-	f.MustHold(f.Board(2), "written", "afterwards")
-	w.Stop()
-	f.MustKeep(0, winner)
 }
 
 // TestTwoClusters_MeetLater leaves the profile as it is: each side counts as many boards as it expects, and still

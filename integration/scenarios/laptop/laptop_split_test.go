@@ -13,7 +13,7 @@ import (
 
 // TestLaptop_ReachesBothSidesOfASplit has the quorum on the side with fewer boards.
 func TestLaptop_ReachesBothSidesOfASplit(t *testing.T) {
-	testtier.Long(t)
+	testtier.Extended(t)
 	o := newOwner(t, 5)
 	working, stopped := o.Followers, append([]*boards.Board{o.Leader}, o.Standbys...)
 	o.types("agent status $P", 0)

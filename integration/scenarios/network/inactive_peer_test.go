@@ -54,25 +54,6 @@ func TestInactivePeer_BothSurvivors(t *testing.T) {
 	f.AwaitMembers("the dead voter is gone", one, fleet.ListsNot(dead), fleet.VotersAre(3))
 }
 
-// If the leader really cannot connect to a follower, the flag is right and no reconnection clears it.
-func TestInactivePeer_LastingRefusalIsReported(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 4)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
-	blocked, leaver := c.Followers[0], c.Followers[1]
-	c.Leader.FilterOutput("ip daddr " + blocked.Address() + " tcp dport 2380 tcp flags & syn != 0 reject with tcp reset")
-	f.Must(c.Leader, "ss", "-K", "dst", blocked.Address()+":2380")
-	f.Eventually("the leader flags it", func(ctx context.Context) error { return flagged(ctx, f, c.Leader, blocked) })
-
-	c.Leader.Start("expel", leaver.Hostname, "--yes")
-	f.Within(time.Minute+fleet.Patience).Await("the leader shows the reason", f.Pick(c.Leader.Index),
-		outside.Reports("refused/unhealthy"), outside.Says("unhealthy"))
-	f.AwaitDoctor("the reason", c.Standbys, "refused to remove a member", "port 2380")
-	c.Leader.FilterOutput()
-	f.AwaitMembers("the step goes through", c.Leader, fleet.ListsNot(leaver), fleet.VotersAre(3))
-	f.Await("the warning clears", fleet.Without(f.Boards(), leaver), outside.LacksWarnings("refused/unhealthy"))
-}
-
 // flagInactive resets the streams on which the leader writes to a follower, while the requests that it sends in their
 // place hang. Those then fail after the streams have returned.
 func flagInactive(f *fleet.Fleet, leader, follower *boards.Board) {

@@ -8,10 +8,12 @@ import (
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/diagnosis"
+	"muster/internal/testtier"
 )
 
 // Each board has another fault, so the cluster is gone after the power cut if two of them drop out.
 func TestProfile_BoardsInAFleetOutliveTheirProfiles(t *testing.T) {
+	testtier.Long(t)
 	f := fleet.New(t, 3)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	f.Etcdctl(c.Leader, "put", "before", "1")

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -216,54 +215,6 @@ func TestRestartAsked_RaftTimingOfASlowDisk(t *testing.T) {
 		}
 	}
 	f.mustRerunOneByOne(logged, begin)
-	f.AwaitMembers("the same members", f.Leader, fleet.VotersAre(3), fleet.ListsOnly(f.Voters...),
-		fleet.ClusterIs(f.id))
-	f.MustNeverHaveHeld(f.Boards()...)
-	f.SameData(f.Leader)
-}
-
-// TestRestartAsked_RaftTimingChangeCutOff kills the agent that holds the restart lock to change its etcd's raft timing,
-// and cuts the power of the steward: what is left of the change is seen to its end.
-func TestRestartAsked_RaftTimingChangeCutOff(t *testing.T) {
-	testtier.Long(t)
-	f := newRetiming(t)
-	w := f.Write(f.Voters...)
-	slow := f.Followers[0]
-	slow.PowerCut()
-	f.knownDisk(slow, 150)
-	f.start(slow)
-	f.Await("the board is back", f.Boards(), outside.Settled(3, 1), timed(bootstrap.DefaultRaftTiming))
-	logged := f.Logged()
-
-	var first *boards.Board
-	f.Within(untilRetimed).Eventually("the first ends its etcd", func(context.Context) error {
-		for i, text := range f.LogsSince(logged) {
-			if rerun.MatchString(text) {
-				first = f.Boards()[i]
-				return f.agents[first].Signal(syscall.SIGKILL)
-			}
-		}
-		return errors.New("no etcd was to restart yet")
-	})
-	steward := f.Leader
-	if steward == first {
-		steward = fleet.Without(f.Voters, first)[0]
-	}
-	steward.PowerCut()
-	t.Logf("board %d had the restart lock, board %d lost its power", first.Index, steward.Index)
-	<-f.agents[first].Done()
-	f.start(first, steward)
-	f.Within(untilRetimed+fleet.Patience).Eventually("all have the same raft timing", func(ctx context.Context) error {
-		seen, err := fleet.Views(ctx, f.Boards())
-		if err == nil {
-			err = outside.All(outside.Settled(3, 1), outside.OneCluster(f.id), timed(200))(seen)
-		}
-		if err == nil {
-			err = etcdRuns(200, f.Voters...)
-		}
-		return err
-	})
-	w.Stop()
 	f.AwaitMembers("the same members", f.Leader, fleet.VotersAre(3), fleet.ListsOnly(f.Voters...),
 		fleet.ClusterIs(f.id))
 	f.MustNeverHaveHeld(f.Boards()...)

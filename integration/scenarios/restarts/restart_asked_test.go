@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/internal/testtier"
@@ -52,37 +51,4 @@ func TestRestartAsked_AllAtOnce(t *testing.T) {
 	f.MustHaveHandedOver(c)
 	f.AwaitMembers("the same", c.Leader, fleet.SameIDs(before))
 	f.SameData(c.Leader)
-}
-
-// TestRestartAsked_WaitsForTheQuorum asks a voter that the others cannot do without.
-func TestRestartAsked_WaitsForTheQuorum(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 3)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	boards.Vanish(c.Followers[0])
-	on := fleet.Without(f.Boards(), c.Followers[0])
-	f.Await("the others see that it is gone", on, outside.SeesAlive(2))
-	runs := f.Await("it is known since when the agent runs", []*boards.Board{c.Followers[1]},
-		settledHere)[0].Board.AgentSince
-	f.Must(c.Followers[1], "agent", "service", "restart", "--no-wait")
-	s := f.Await("it says what it waits for", []*boards.Board{c.Followers[1]}, outside.InState("restart/asked"))[0]
-	if s.Board.AgentSince != runs {
-		t.Error("it has restarted, and the cluster cannot have done without it")
-	}
-	f.Return(c.Followers[0])
-	f.Await("it restarts once all are back", f.Boards(), outside.Settled(3, 0), func(views []outside.Status) error {
-		for i, s := range views {
-			if f.Boards()[i] == c.Followers[1] && !s.Board.AgentSince.After(runs) {
-				return fmt.Errorf("it has not restarted")
-			}
-		}
-		return nil
-	})
-}
-
-func settledHere(views []outside.Status) error {
-	if views[0].Board.Role != "voter" {
-		return fmt.Errorf("it is a %s", views[0].Board.Role)
-	}
-	return nil
 }

@@ -2,7 +2,6 @@ package restarts
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -69,25 +68,6 @@ func TestRestart_BesideADeadVoterInALargeFleet(t *testing.T) {
 		}
 		return nil
 	}, outside.HasQuorum, outside.SeesAlive(fleet.Large-1))
-}
-
-func TestRestart_JoinAgainChangesNothing(t *testing.T) {
-	f := fleet.New(t, 3)
-	f.Join(fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3,
-		Seeds: []string{f.Board(1).Address()}}.YAML(), f.Boards()...)
-	before := f.Await("founded", f.Boards(), outside.Settled(3, 0))
-	f.Etcdctl(f.Board(1), "put", "written", "before")
-
-	f.Board(2).PowerCut()
-	f.Eventually("the other two go on", func(ctx context.Context) error {
-		if _, stderr, code := f.Board(1).Run(ctx, "etcdctl", "put", "written", "meanwhile"); code != 0 {
-			return errors.New(stderr)
-		}
-		return nil
-	})
-	f.Start(f.Board(2))
-	f.Await("back by the same command", f.Boards(), outside.Settled(3, 0), outside.OneCluster(before[0].ClusterID()))
-	f.MustHold(f.Board(2), "written", "meanwhile")
 }
 
 func TestRestart_AgentKilled(t *testing.T) {

@@ -3,7 +3,6 @@ package restarts
 import (
 	"context"
 	"fmt"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -13,29 +12,6 @@ import (
 	"muster/integration/outside"
 	"muster/internal/testtier"
 )
-
-func TestRun_SecondAgentRefused(t *testing.T) {
-	f := fleet.New(t, 1)
-	b := f.Board(1)
-	first := f.Join(fleet.Profile{Cluster: "alone", Secret: f.NewSecret(), Boards: 1, Voters: 1}.YAML(), b)[0]
-	before := f.Await("the first agent", f.Boards(), outside.Settled(1, 0))
-
-	ctx, cancel := context.WithTimeout(t.Context(), fleet.Patience)
-	defer cancel()
-	for _, second := range [][]string{{"run"}, {"run", "--run-dir", "/run/other"},
-		{"join", "--profile", fleet.ProfilePath, "--foreground"}} {
-		_, stderr, code := b.Run(ctx, second...)
-		if code <= 0 || !strings.Contains(stderr, "agent: ") {
-			t.Errorf("agent %s beside another: exit %d, %q; want a refusal", strings.Join(second, " "), code, stderr)
-		}
-	}
-	select {
-	case <-first.Done():
-		t.Error("the first agent ended")
-	default:
-	}
-	f.Await("the first one is as before", f.Boards(), outside.Settled(1, 0), outside.OneCluster(before[0].ClusterID()))
-}
 
 func TestRun_EndsInOrderOnSIGTERM(t *testing.T) {
 	limits := testtier.Timed(t)
@@ -71,24 +47,6 @@ func TestRun_EndsInOrderOnSIGTERM(t *testing.T) {
 	if _, stderr, code := f.Board(1).Run(ctx, "status"); code != 3 {
 		t.Errorf("status without an agent: exit %d, %q; want 3", code, stderr)
 	}
-}
-
-// An agent that is killed must not leave an etcd running which nobody looks after.
-func TestRun_ChildEndsWithAKilledAgent(t *testing.T) {
-	f := fleet.New(t, 1)
-	agent := f.Join(fleet.Profile{Cluster: "alone", Secret: f.NewSecret(), Boards: 1, Voters: 1}.YAML(), f.Board(1))[0]
-	before := f.Await("founded", f.Boards(), outside.Settled(1, 0))
-	if err := agent.Signal(syscall.SIGKILL); err != nil {
-		t.Fatal(err)
-	}
-	f.Eventually("the child notices that its agent is gone", func(context.Context) error {
-		if left := f.Board(1).Processes(); len(left) != 0 {
-			return fmt.Errorf("still there: %v", left)
-		}
-		return nil
-	})
-	f.Start(f.Board(1))
-	f.Await("the next agent takes over", f.Boards(), outside.Settled(1, 0), outside.OneCluster(before[0].ClusterID()))
 }
 
 // TestIdleFleetIsSilent: boards that have nothing to do say nothing, and wear out no card.

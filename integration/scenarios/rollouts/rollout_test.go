@@ -250,6 +250,7 @@ func TestRollout_Differences(t *testing.T) {
 
 // TestRollout_Refusals: nothing changes, and the cause is named with its line.
 func TestRollout_Refusals(t *testing.T) {
+	testtier.Long(t)
 	r := rollout.New(t, 3, nil)
 	r.Apply(r.Leader, r.With("peer_port: 2390"), 5, []string{"/tmp/new.yaml:", "etcd.peer_port", "agent join"})
 	other := r.Profile

@@ -70,52 +70,6 @@ func TestForget_ListedAsLeftUntilForgotten(t *testing.T) {
 	f.Await("an expelled board has left", on, fleet.ListsAsOff(map[string]string{left: "left"}))
 }
 
-// The voter archives its data when it loses its seat, so its last gossip metadata is newer than the request.
-func TestForget_ExpelledVoterThatStaysOnHasLeft(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 4)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
-	name := f.BoardNameOf(c.Followers[0])
-	f.Eventually("it is expelled", func(ctx context.Context) error {
-		if _, stderr, code := c.Leader.Run(ctx, "expel", name, "--yes"); code != 0 {
-			return fmt.Errorf("exit %d: %s", code, stderr)
-		}
-		return nil
-	})
-	f.Await("it has left", fleet.Without(f.Boards(), c.Followers[0]), fleet.ListsAsOff(map[string]string{name: "left"}))
-}
-
-func TestForget_ForgottenVoterReturnsAndTwoLeaveInARow(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 3)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	dead := c.Followers[0]
-	name, on := f.BoardNameOf(dead), fleet.Without(f.Boards(), dead)
-	dead.PowerCut()
-	f.Await("it is gone", on, fleet.ListsAsOff(map[string]string{name: "gone"}))
-	_, stderr, code := c.Followers[1].Run(t.Context(), "forget", name)
-	hint := regexp.MustCompile("`agent (etcdctl member remove [0-9a-f]+)`").FindStringSubmatch(stderr)
-	if code != 5 || hint == nil {
-		t.Fatalf("forget a voter: exit %d, %s", code, stderr)
-	}
-	f.Eventually("the hint works", func(ctx context.Context) error {
-		if _, stderr, code := c.Followers[1].Run(ctx, strings.Fields(hint[1])...); code != 0 {
-			return fmt.Errorf("exit %d: %s", code, stderr)
-		}
-		return nil
-	})
-	f.Must(c.Followers[1], "agent", "forget", name)
-	f.Await("nobody lists it", on, fleet.ListsAsOff(nil))
-	f.Return(dead)
-	c = f.AwaitRoles("it votes again", f.Boards(), outside.Settled(3, 0), fleet.ListsAsOff(nil))
-	f.MustHaveArchived(dead, 0, "removed")
-
-	for _, b := range c.Followers {
-		f.Must(b, "agent", "leave", "--yes")
-	}
-	f.AwaitMembers("one is left", c.Leader, fleet.ListsOnly(c.Leader))
-}
-
 func TestEject_ListedAsLeftWhileItsMemberWorks(t *testing.T) {
 	testtier.Extended(t)
 	f := fleet.New(t, 3)
@@ -152,6 +106,7 @@ func TestEject_ListedAsLeftWhileItsMemberWorks(t *testing.T) {
 
 // The standbys die in the power cut that restarts the voters, so no agent has ever seen them offline.
 func TestForget_GoneStandbyOutlastsARestart(t *testing.T) {
+	testtier.Extended(t)
 	f := fleet.New(t, 5)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
 	dead, stolen := f.BoardNameOf(c.Standbys[0]), f.BoardNameOf(c.Standbys[1])

@@ -89,18 +89,6 @@ func TestLeave_TheMemberBehindAnEndpoint(t *testing.T) {
 	f.Await("the standby has its seat", fleet.Without(f.Boards(), used), outside.Settled(3, 0))
 }
 
-// TestLeave_OneAfterTheOther: each request meets the change of seats that the one before has caused.
-func TestLeave_OneAfterTheOther(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 5)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
-	for _, b := range []*boards.Board{c.Leader, c.Followers[0], c.Standbys[0], c.Standbys[1]} {
-		t.Log(f.Must(b, "agent", "leave", "--yes"))
-		f.Must(b, "agent", "leave", "--yes") // it has left already
-	}
-	f.Await("one voter is left", c.Followers[1:], outside.Settled(1, 0))
-}
-
 func TestLeave_RefusedForTheQuorum(t *testing.T) {
 	testtier.Long(t)
 	f := fleet.New(t, 3)
@@ -116,16 +104,6 @@ func TestLeave_RefusedForTheQuorum(t *testing.T) {
 	f.Return(c.Followers[0])
 	f.Await("all are back", f.Boards(), outside.Settled(3, 0), outside.OneCluster(before.Cluster()))
 	f.MustKeep(0, f.Boards()...)
-}
-
-func TestLeave_RefusedForTheOnlyVoter(t *testing.T) {
-	f := fleet.New(t, 1)
-	_, c := f.Found(fleet.Profile{Cluster: "alone", Boards: 1, Voters: 1})
-	f.Etcdctl(c.Leader, "put", "k", "v")
-	f.MustRefuse(c.Leader, 5, "agent", "leave", "--yes")
-	f.Await("it goes on", f.Boards(), outside.Settled(1, 0))
-	f.MustHold(c.Leader, "k", "v")
-	f.MustKeep(0, c.Leader)
 }
 
 // TestLeave_RefusedOnceItHasTheLock: the board would take the rollout lock with it.

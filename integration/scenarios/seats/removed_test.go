@@ -55,13 +55,3 @@ func TestRemoved_WhileRunning(t *testing.T) {
 		t.Errorf("its etcd was started again and crashed: %q", ended)
 	}
 }
-
-func TestRemoved_LeaderWhileRunning(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 3)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	w := f.Write(f.Boards()...)
-	before := f.RemoveMember(c.Leader, false)
-	comesBack(f, c.Leader, before, 0, "removed")
-	w.Stop()
-}

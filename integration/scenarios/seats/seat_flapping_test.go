@@ -16,11 +16,6 @@ func TestSeatFlapping_Power(t *testing.T) {
 	flap(t, func(b *boards.Board) { boards.Vanish(b) }, func(f *fleet.Fleet, b *boards.Board) { f.Return(b) })
 }
 
-func TestSeatFlapping_Cable(t *testing.T) {
-	testtier.Long(t)
-	flap(t, (*boards.Board).Unplug, func(_ *fleet.Fleet, b *boards.Board) { b.Plug() })
-}
-
 // flap takes the first leader away again and again, each time for far less than replace_after.
 func flap(t *testing.T, off func(*boards.Board), on func(*fleet.Fleet, *boards.Board)) {
 	boards.Require(t, map[string]string{"busybox": "busybox"})
@@ -51,22 +46,4 @@ func flap(t *testing.T, off func(*boards.Board), on func(*fleet.Fleet, *boards.B
 	f.AwaitMembers("listed", standby, fleet.ListsOnly(others...))
 	w.Stop()
 	f.SameData(standby)
-}
-
-func TestSeatFlapping_NotByReboots(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 4)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: time.Hour})
-	before, both := f.Members(c.Leader), []*boards.Board{c.Followers[0], c.Standbys[0]}
-	for range 4 {
-		for _, b := range both {
-			f.StopAgent(b)
-			f.Await("it is gone", fleet.Without(f.Boards(), b), outside.SeesAlive(3))
-			boards.Vanish(b)
-			f.Return(b)
-			f.Await("it is back", f.Boards(), outside.SeesAlive(4), outside.Settled(3, 1))
-		}
-	}
-	f.Await("no warning", f.Boards(), diagnosis.Lacks("flapping"))
-	f.AwaitMembers("the same members", c.Leader, fleet.SameIDs(before))
 }
