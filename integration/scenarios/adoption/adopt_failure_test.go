@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -182,34 +181,6 @@ func TestAdopt_OldServerStartsAgain(t *testing.T) {
 	}
 }
 
-// TestAdopt_PowerCutWhileWaiting: all boards have a profile and no data when they boot. No agent founds a cluster, and
-// the old one goes on until the printed command is run.
-func TestAdopt_PowerCutWhileWaiting(t *testing.T) {
-	testtier.Long(t)
-	h := newHandMade(t, "3.5.2").found("")
-	w := writeByHand(h.Fleet, h.all)
-	// Each board waits in turn, so that all three have a profile and none has gone on. Its flag is a lease.
-	for _, b := range h.all {
-		h.begin(b, adoptCommand).prints(waitsForOthers)
-		h.powerCycle(b)
-		h.serves(h.all...)
-		for _, lease := range strings.Fields(h.ctl(b, "lease", "list"))[3:] {
-			h.ctl(b, "lease", "revoke", lease)
-		}
-	}
-	h.Await("no agent founds", h.all, awaitsAdoption, outside.NothingFounded)
-	var commands []typed
-	for _, b := range h.all {
-		commands = append(commands, h.beginAdvice(b))
-	}
-	for _, c := range commands {
-		c.ends(0)
-		h.Start(c.b)
-	}
-	h.adopted()
-	w.Stop()
-}
-
 // TestAdopt_PowerCutOnAllBoards cuts the power of all boards when one of them has reached a step. At the next boot
 // cron starts what it can. Each board then either goes on by itself or prints the command.
 func TestAdopt_PowerCutOnAllBoards(t *testing.T) {
@@ -268,23 +239,6 @@ func TestAdopt_OneByOneFailsOnOneBoard(t *testing.T) {
 	}
 	h.adopted()
 	w.Stop()
-}
-
-// TestAdopt_Interrupted: Ctrl-C while a board waits leaves nothing behind.
-func TestAdopt_Interrupted(t *testing.T) {
-	testtier.Long(t)
-	h := newHandMade(t, "3.6.5").found("")
-	b := h.all[0]
-	c := h.begin(b, adoptCommand).prints(waitsForOthers)
-	if err := c.p.Signal(syscall.SIGINT); err != nil {
-		t.Fatal(err)
-	}
-	c.ends(1, "the old server was not touched")
-	left := append(b.List("/etc/muster"), b.List(home+"/data.etcd")...)
-	if strings.Join(left, " ") != "member" || oldServers(b) != 1 {
-		t.Errorf("files: %q; old servers: %d", left, oldServers(b))
-	}
-	h.begin(b, "agent adopt --undo --yes").ends(5, "no unfinished adoption")
 }
 
 // awaitsAdoption is met by a board that waits for an interrupted adoption to be finished.

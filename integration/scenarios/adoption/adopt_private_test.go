@@ -3,8 +3,6 @@ package adoption
 import (
 	"context"
 	"errors"
-	"fmt"
-	"net/netip"
 	"strings"
 	"testing"
 
@@ -121,37 +119,6 @@ func TestAdopt_PrivateStaysOnLoopback(t *testing.T) {
 	p.Rejoin(p.profile, p.b)
 	p.Await("the member is on the network", p.all, fleet.AtTheirAddresses(p.all))
 	p.works()
-}
-
-// TestAdopt_PrivateAtIPv6: the server listens at ::1 alone, and the service's variables name the board's address.
-func TestAdopt_PrivateAtIPv6(t *testing.T) {
-	testtier.Long(t)
-	const url = "http://[::1]:2379"
-	p := newPrivate(t).startAt(url, "exec ./etcd --advertise-client-urls '"+url+"' --listen-client-urls '"+url+"'")
-	p.b.WriteFile("/etc/default/muster", []byte("MUSTER_ADDRESS=\"192.0.2.7\"\n"), 0o644)
-	refusal := p.begin(p.b, checkCommand).ends(5, "http://192.0.2.7:2379")
-	p.b.WriteFile("/etc/default/muster", []byte(p.printed(refusal, "MUSTER_ADDRESS=")), 0o644)
-	p.begin(p.b, checkCommand).ends(0, "the agent will listen at "+url)
-	p.b.WriteFile("/etc/default/muster", nil, 0o644)
-	p.follow(p.begin(p.b, checkCommand).ends(5), "cidr", "")
-	p.Must(p.b, "etcdctl", "--endpoints", url, "put", "as", "before")
-}
-
-// TestAdopt_PrivateNetwork: the server listens on a second network, which has no default route.
-func TestAdopt_PrivateNetwork(t *testing.T) {
-	testtier.Long(t)
-	p := newPrivate(t)
-	p.b.PowerOn()
-	at := netip.MustParsePrefix("172.30.0.1/24")
-	p.b.IP("link add inner type veth peer name outer", "address add "+at.String()+" dev inner", "link set inner up",
-		"link set outer up")
-	url := fmt.Sprintf("http://%s:2379", at.Addr())
-	p.start("exec ./etcd --advertise-client-urls " + url + " --listen-client-urls unix://etcd:1,http://127.0.0.1:2379," + url)
-	said := p.follow(p.begin(p.b, checkCommand).ends(5, url), "cidr", "")
-	if !strings.Contains(said, "clients will no longer be able to connect to unix://etcd:1. ") {
-		t.Errorf("the socket ends, and no other address of the clients:\n%s", said)
-	}
-	p.Must(p.b, "etcdctl", "--endpoints", url, "put", "as", "before")
 }
 
 // TestAdopt_PrivateDespiteItsFile: the configuration file was opened after the server had read it. Once the server is

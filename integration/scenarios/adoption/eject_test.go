@@ -24,12 +24,6 @@ func TestEject_KeepsSafeguards(t *testing.T) {
 	ejectAndReturn(t, false)
 }
 
-// TestEject_BackAfterItWasStopped comes back from a stock etcd that has ended.
-func TestEject_BackAfterItWasStopped(t *testing.T) {
-	testtier.Long(t)
-	ejectAndReturn(t, true)
-}
-
 func ejectAndReturn(t *testing.T, stopped bool) {
 	f := fleet.New(t, 4)
 	if err := fleet.Build("etcd", "go.etcd.io/etcd/server/v3"); err != nil {

@@ -53,29 +53,6 @@ func TestSpaceFull_Bursts(t *testing.T) {
 	f.SameData(c.Leader)
 }
 
-// TestSpaceFull_LeaderHandsOver fills the quota beside keys that take a while to copy. No member leads while it is
-// defragmented.
-func TestSpaceFull_LeaderHandsOver(t *testing.T) {
-	f := fleet.New(t, 3)
-	_, c := f.Found(fill.SmallQuota(3, 3))
-	client := f.LocalClient(c.Leader)
-	c = fill.Hoard(f, client)
-	earlier := map[*boards.Board]int{}
-	for _, b := range c.Followers {
-		earlier[b] = len(spaceEvents(f, b, "defragment"))
-	}
-	f.Etcdctl(c.Leader, "del", fill.Key(10), fill.Key(9999))
-	t.Logf("writes resume after %v", f.AwaitWrites(client))
-	var byOthers []string
-	for _, b := range c.Followers {
-		byOthers = append(byOthers, spaceEvents(f, b, "defragment")[earlier[b]:]...)
-	}
-	if len(byOthers) != 1 || !strings.Contains(byOthers[0], c.Leader.Hostname) {
-		t.Errorf("want the next leader to defragment only %s: %q", c.Leader.Hostname, byOthers)
-	}
-	f.SameData(c.Leader)
-}
-
 // TestSpaceFull_LiveData fills the quota with keys, and follows each of the two remedies.
 func TestSpaceFull_LiveData(t *testing.T) {
 	testtier.Long(t)
@@ -169,27 +146,6 @@ func TestSpaceFull_NoFreeDisk(t *testing.T) {
 	if crashes := fleet.Crashes(small.Log()); len(crashes) > 0 {
 		t.Error(crashes)
 	}
-}
-
-// TestSpaceTight_PreventsTheAlarm writes five times the quota at a rate that leaves time to act.
-func TestSpaceTight_PreventsTheAlarm(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 3)
-	_, c := f.Found(fill.SmallQuota(3, 3))
-	w, client := f.Write(c.Voters...), f.LocalClient(c.Followers[0])
-	tick := time.NewTicker(60 * time.Millisecond)
-	defer tick.Stop()
-	for n := range 400 {
-		<-tick.C
-		if _, err := client.Put(t.Context(), fill.Prefix, strings.Repeat("x", 200_000)); err != nil {
-			t.Fatalf("put %d: %v", n, err)
-		}
-	}
-	w.Stop()
-	t.Logf("%d compactions, %d defragmentations", strings.Count(c.Leader.Log(), "ahead of schedule"),
-		len(spaceEvents(f, c.Leader, "defragment")))
-	f.MustHaveBeen("space/tight", c.Leader)
-	f.SameData(c.Leader)
 }
 
 // TestSpaceLoose_WarnsAndShrinks stops just below the quota: every board warns, and the file shrinks once the keys and

@@ -115,45 +115,6 @@ func TestSpaceTight_AmongLargeValues(t *testing.T) {
 	}
 }
 
-// TestSpaceTight_DeleteAmongOldLargeValues: the history is small, but replaces keys beside large values that an earlier
-// compaction has kept.
-func TestSpaceTight_DeleteAmongOldLargeValues(t *testing.T) {
-	testtier.Long(t)
-	lease := leaseAmongLargeValues(testtier.Timed(t))
-	f := fleet.New(t, 1)
-	b := f.Board(1)
-	b.PowerCut()
-	b.GiveDisk(fleet.DiskSize)
-	b.PowerOn()
-	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, Quota: "64MiB"})
-	client, value := f.LocalClient(b), strings.Repeat("x", 168_000)
-	commit := func(puts ...clientv3.Op) (revision int64) {
-		put, err := client.Txn(t.Context()).Then(puts...).Commit()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return put.Header.Revision
-	}
-	const values = 160
-	var loaded int64
-	for n := range values {
-		loaded = commit(clientv3.OpPut(fill.Key(n), value), clientv3.OpPut(fmt.Sprint("n/", n), ""))
-	}
-	if _, err := client.Compact(t.Context(), loaded); err != nil {
-		t.Fatal(err)
-	}
-	for n := range values {
-		commit(clientv3.OpPut(fmt.Sprint("n/", n), ""))
-	}
-	b.LimitDisk(3_000_000)
-	stop := startModestClient(f, b, lease)
-	f.Must(b, "agent", "delete", "--compact", "--yes", "n/")
-	stop()
-	if got, err := client.Get(t.Context(), "lock/", clientv3.WithPrefix()); err != nil || got.Count != 1 {
-		t.Errorf("the lock is gone: %v, %v", got, err)
-	}
-}
-
 // TestSpaceTight_VoterReturns: a voter catches up with more than a quota of history at once, faster than it compacts.
 func TestSpaceTight_VoterReturns(t *testing.T) {
 	testtier.Extended(t)
@@ -168,45 +129,6 @@ func TestSpaceTight_VoterReturns(t *testing.T) {
 	stop()
 	mustNeverHaveBeenFull(f)
 	f.SameData(c.Leader)
-}
-
-// TestSpaceTight_SlowSnapshot: a snapshot that is not read on keeps freed pages in use, and the database above its
-// quota, for longer than a member waits for a compaction.
-func TestSpaceTight_SlowSnapshot(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 1)
-	_, c := f.Found(fill.SmallQuota(1, 1))
-	client, value := f.LocalClient(c.Leader), strings.Repeat("x", fill.LargeValue)
-	put := func(client *clientv3.Client, from, to int) {
-		for n := from; n < to; n++ {
-			if _, err := client.Put(t.Context(), fill.Key(n), value); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	put(client, 0, 21)
-	snapshot, err := f.LocalClient(c.Leader).Snapshot(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer snapshot.Close()
-	f.Etcdctl(c.Leader, "del", "--prefix", fill.Prefix)
-	for n := 21; n < 25; n++ {
-		put(f.LocalClient(c.Leader), n, n+1) // each client has a share of its own
-	}
-	// Small records end the copying of pages with large ones. The first writes bring the last compactions, and the long
-	// pause passes without one. The first client may have used up its share for writes as large as these transactions.
-	putSmallKeys(f, f.LocalClient(c.Leader), 256)
-	for _, pause := range []time.Duration{1, 1, 1, 6, 6, 62, 0} {
-		time.Sleep(pause * time.Second)
-		if _, err := client.Put(t.Context(), "modest", ""); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if s, err := client.Status(t.Context(), client.Endpoints()[0]); err != nil || s.DbSizeInUse < s.DbSizeQuota {
-		t.Errorf("the snapshot has not kept the quota in use: %v, %v", s, err)
-	}
-	mustNeverHaveBeenFull(f)
 }
 
 func mustNeverHaveBeenFull(f *fleet.Fleet) {

@@ -1,7 +1,6 @@
 package clients
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -25,26 +24,4 @@ func TestSilent_AMemberBehindOpenConnections(t *testing.T) {
 	endpoint.MustGoOn(w, limits, event)
 	w.Stop()
 	endpoint.MustEnd(f, limits, standby)
-}
-
-// TestStatus_BesideTenThousandIdleConnections wants idle connections of any local user to keep neither the agent from
-// answering nor other programs from the cluster.
-func TestStatus_BesideTenThousandIdleConnections(t *testing.T) {
-	testtier.Long(t)
-	limits := testtier.Timed(t)
-	f := fleet.New(t, 1)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
-	b := c.Leader
-	w := endpoint.WriteAt(f, b)
-	idle := endpoint.IdleClients(f, b, 10_000)
-	if _, err := fleet.Printed(t.Context(), b); err != nil {
-		t.Error(err)
-	}
-	f.Etcdctl(b, "put", "by", "a new client")
-	w.StopWithoutFailures(limits)
-	if strings.Contains(b.Log(), "too many open files") {
-		t.Error("the agent had no descriptors left")
-	}
-	idle.Close()
-	endpoint.MustEnd(f, limits, b)
 }

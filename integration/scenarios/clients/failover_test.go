@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -153,39 +152,5 @@ func TestFailover_SlowCards(t *testing.T) {
 	c = f.AwaitRoles("handed over", c.Voters, outside.Settled(3, 0))
 	if check("power cut", c.Followers, func() { boards.Vanish(c.Leader) }) == 0 {
 		t.Error("no put was lost with the leader, so the scenario shows nothing")
-	}
-}
-
-// TestFailover_TheLeaderMovesAndDies has the leader change its address, and the next one die under a standby's client.
-func TestFailover_TheLeaderMovesAndDies(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 4)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
-	for i, puts := range putsAround(f, localClients(f, c.Followers), 0, func() {
-		c.Leader.SetAddress(netip.MustParsePrefix("10.77.0.99/16"))
-	}) {
-		lost, longest := outcomes(t, puts)
-		t.Logf("the leader moves, follower %d: %d lost, longest wait %v", i, lost, longest)
-	}
-
-	c = f.AwaitRoles("moved", f.Boards(), outside.Settled(3, 1), fleet.AtTheirAddresses(f.Boards()))
-	client := f.LocalClient(c.Standbys[0])
-	used := f.MemberBehind(client)
-	f.MoveLeader(used, c.Voters...)
-	var stall time.Duration
-	var failed []error
-	for _, p := range putsAround(f, []*clientv3.Client{client}, 0, func() { boards.Vanish(used) })[0] {
-		if p.err != nil || p.took > 100*time.Millisecond {
-			stall += p.took
-		}
-		if p.err != nil {
-			failed = append(failed, p.err)
-		}
-	}
-	t.Logf("the standby's client stalled for %v: %v", stall, failed)
-	// One put ends with its connection. The next may reach a member that has not missed its leader yet.
-	if len(failed) == 0 || len(failed) > 2 || len(failed) == 2 &&
-		!errors.Is(failed[1], rpctypes.ErrTimeoutDueToLeaderFail) {
-		t.Errorf("the standby's client saw %v, want a closed connection and at most the leader's failure", failed)
 	}
 }

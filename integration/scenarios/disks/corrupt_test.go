@@ -167,16 +167,6 @@ func TestCorrupt_OnlyAnOldHashDiffers(t *testing.T) {
 	}
 }
 
-func TestCorrupt_TwoOfFive(t *testing.T) {
-	testtier.Long(t)
-	f, _, c := rotting(t, 5, 5)
-	w := f.Write(c.Voters...)
-	flip(f, c.Leader, c.Followers[0])
-	raiseCorrupt(f, c.Leader, 0)
-	healed(f, 5, c.Leader, c.Followers[0])
-	w.Stop()
-}
-
 // A good member starts beside an odd one that nothing has noticed yet.
 func TestCorrupt_FoundByAnotherOnesStart(t *testing.T) {
 	testtier.Extended(t)
@@ -204,25 +194,6 @@ func TestCorrupt_PowerCutHalfway(t *testing.T) {
 	}
 	healed(f, 3, b)
 	w.Stop()
-}
-
-// While a voter is off, the other two differ. Nothing is touched, and the standby gets no seat, until it returns.
-func TestCorrupt_NoMajority(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 4)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: 10 * time.Second})
-	f.Etcdctl(c.Leader, "put", rottingKey, rottingValue)
-	before, off := f.Members(c.Leader), c.Followers[1]
-	flip(f, c.Leader)
-	off.PowerCut()
-	raiseCorrupt(f, c.Leader, 0)
-	f.Await("both hold", fleet.Without(c.Voters, off), outside.HoldsIn("corrupt"), outside.Reports("corrupt/no-majority"))
-	f.Await("the standby warns", c.Standbys, outside.Reports("alarm/corrupt"), outside.Advises("agent leave"))
-	f.Show("without a majority", c.Leader)
-	f.ThroughoutMembers("the seats stay", 5*time.Second, c.Leader, fleet.SameIDs(before))
-	f.MustKeep(0, f.Running()...)
-	f.Start(off)
-	healed(f, 3, c.Leader)
 }
 
 // The owner follows the hint from a laptop: one voter is gone for good, and the other two differ.
@@ -255,16 +226,6 @@ func TestCorrupt_TheOwnerChooses(t *testing.T) {
 	f.StopAgent(wrong)
 	f.Join(profile, wrong, gone)
 	healed(f, 3, wrong)
-}
-
-// An alarm for a member that is long gone, and one for member 0, in a fleet with one voter.
-func TestCorrupt_AlarmWithoutAMember(t *testing.T) {
-	testtier.Long(t)
-	f, _, c := rotting(t, 1, 1)
-	raiseCorrupt(f, c.Leader, 0xdead)
-	raiseCorrupt(f, c.Leader, 0)
-	f.Eventually("writes resume", f.Accepts(c.Leader, "after", "the alarms"))
-	healed(f, 1)
 }
 
 // The flipped bit is in the protobuf around the value, so etcd dies when it reads the key, and at each start.

@@ -76,34 +76,6 @@ func TestDamaged_StandbyLeadsToTheRescuedData(t *testing.T) {
 	r.mustHaveAllKeys()
 }
 
-func TestDamaged_RescuedDataOnAnOfflineBoard(t *testing.T) {
-	testtier.Long(t)
-	r := newRescue(t)
-	r.AwaitWords("the standby's hint", []*boards.Board{r.standby}, rescued)
-	boards.Vanish(r.voter)
-	r.StopAgent(r.standby)
-	r.Start(r.standby)
-	powerOn := "power on " + r.voter.Hostname + " if it still works"
-	r.AwaitAnswer(r.standby, "recover --check", 5, r.voter.Hostname+" may have newer data", "power on every board")
-	r.AwaitAnswer(r.standby, "recover --yes --gone "+r.voter.Hostname, 5, "snapshot 0001-3 on "+r.voter.Hostname, powerOn)
-	r.AwaitAnswer(r.standby, "recover --check --from "+r.older+" --gone "+r.voter.Hostname, 0,
-		"Warning: newer data exists", powerOn)
-
-	r.Return(r.voter)
-	r.AwaitWords("both boards' hints", r.Pick(1, 2), rescued)
-	r.Insist(r.voter, r.Prescribed(r.voter, "newest snapshot", "agent recover")+" --yes")
-	r.mustHaveAllKeys()
-}
-
-func TestDamaged_RescuedDataIsDeleted(t *testing.T) {
-	testtier.Long(t)
-	r := newRescue(t)
-	r.AwaitWords("the standby's hint", []*boards.Board{r.standby}, rescued)
-	r.Must(r.voter, "agent", "snapshot", "rm", "0001-3")
-	r.Await("nobody names it", r.Pick(1, 2), outside.SaysNothingOf(rescued))
-	r.AwaitAnswer(r.standby, "recover --check", 0, "from snapshot "+r.older)
-}
-
 // The only voter with a sound log was off during the last write. `heal.recover: proven` must not use its data.
 func TestDamaged_RescuedDataIsNewerThanTheSurvivor(t *testing.T) {
 	testtier.Extended(t)

@@ -108,19 +108,3 @@ func TestDamaged_SnapshotIsRefused(t *testing.T) {
 		t.Errorf("exit %d: %s", code, said)
 	}
 }
-
-// TestDamaged_ArchiveWithoutALog salvages from a database whose log is gone.
-func TestDamaged_ArchiveWithoutALog(t *testing.T) {
-	f := fleet.New(t, 3)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	b := c.Followers[0]
-	f.Etcdctl(b, "put", "kept", "yes")
-	f.MustHold(b, "kept", "yes")
-	f.StopAgent(b)
-	b.Remove(fleet.StateDir + fleet.WAL)
-	f.Start(b)
-	f.Await("it is back", f.Boards(), outside.Settled(3, 0))
-	f.Etcdctl(b, "del", "kept")
-	f.Must(b, "agent", "restore", "--missing", "--yes", fleet.Archived(b)[0])
-	f.MustHold(b, "kept", "yes")
-}

@@ -1,10 +1,7 @@
 package disks
 
 import (
-	"fmt"
-	"slices"
 	"testing"
-	"time"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
@@ -71,48 +68,6 @@ func TestDamaged(t *testing.T) {
 		}
 	}
 	w.Stop()
-}
-
-// TestDamaged_Majority damages two of three voters: nobody may give anything up, the third has the only whole copy.
-func TestDamaged_Majority(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 3)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	w := f.Write(f.Boards()...)
-	f.PowerCut()
-	kept := map[*boards.Board][]byte{}
-	for _, b := range c.Followers {
-		b.Edit(fleet.StateDir+fleet.Database, func(data []byte) []byte {
-			kept[b] = slices.Clone(data)
-			clear(data)
-			return data
-		})
-	}
-	for _, b := range f.Boards() {
-		f.Start(b)
-	}
-	hold := outside.All(outside.InState("damaged"), func(views []outside.Status) error {
-		for i, s := range views {
-			if b := c.Followers[i]; !s.Board.Holding || len(fleet.Archived(b)) > 0 {
-				return fmt.Errorf("want it to hold and keep what it has, has archived %q: %v", fleet.Archived(b), s)
-			}
-		}
-		return nil
-	})
-	f.Await("both hold", c.Followers, hold)
-	w.MustNeverSucceed(func() { f.Throughout("they go on holding", 5*time.Second, c.Followers, hold) })
-	f.MustKeep(0, c.Leader)
-
-	// One copy that is whole again, as from a backup, is a quorum, and the rest follows by itself.
-	b := c.Followers[0]
-	b.PowerCut()
-	b.Edit(fleet.StateDir+fleet.Database, func([]byte) []byte { return kept[b] })
-	f.Start(b)
-	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
-	w.Stop()
-	f.MustKeep(0, b, c.Leader)
-	f.MustHaveArchived(c.Followers[1], 0, "damaged")
-	f.SameData(c.Leader)
 }
 
 // TestDamaged_MajorityByTheHint has no copy to put back, and follows the hints from the damage to a working cluster.

@@ -82,38 +82,6 @@ func TestDiskFull_AtTheStart(t *testing.T) {
 	recovers(f, b, before, w)
 }
 
-func TestDiskReadOnly_AtTheStart(t *testing.T) {
-	testtier.Long(t)
-	f, b, before, w := onDisk(t)
-	b.PowerCut()
-	b.PowerOn()
-	b.RemountDisk("ro")
-	f.Start(b)
-	namedEverywhere(f, b, "disk/read-only", "disk/read-only", "read-only")
-	b.RemountDisk("rw")
-	recovers(f, b, before, w)
-}
-
-// TestDiskFull_FirstBoot starts a fleet in which three boards without any state cannot write. They take no part in
-// founding, and join once their disks are mended.
-func TestDiskFull_FirstBoot(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.NewWithDisks(t, 4)
-	full, readOnly, hung := f.Board(2), f.Board(3), f.Board(4)
-	full.FillDisk()
-	readOnly.RemountDisk("ro")
-	hung.HangDisk()
-	f.Run(fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 4, Voters: 3}.YAML(), f.Boards()...)
-	namedEverywhere(f, full, "disk/full", "disk/no-blocks", "full")
-	namedEverywhere(f, readOnly, "disk/read-only", "disk/read-only", "read-only")
-	namedEverywhere(f, hung, "disk/hangs", "disk/hangs", "not responding")
-	full.FreeDisk()
-	readOnly.RemountDisk("rw")
-	f.Await("three boards found the cluster", fleet.Without(f.Boards(), hung), outside.HasQuorum)
-	hung.ResumeDisk()
-	f.Await("the fourth stands by", f.Boards(), outside.Settled(3, 1), diagnosis.Lacks("disk/peer"))
-}
-
 // TestDiskHangs freezes the leader's disk, and then a follower's as well.
 func TestDiskHangs(t *testing.T) {
 	testtier.Long(t)

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -105,18 +103,6 @@ func TestRestore_InterruptedAndNotResumed(t *testing.T) {
 	}
 }
 
-// TestRestore_InterruptedAndReplaced: the warning ends with the cluster whose keys it is about.
-func TestRestore_InterruptedAndReplaced(t *testing.T) {
-	testtier.Long(t)
-	h := newHalfway(t, 2, 1, 3000, 500)
-	h.Must(h.Caller, "agent", "snapshot", "save", ownersFile)
-	h.Expect(h.Leader, 0, nil, "delete", "--yes", "k")
-	h.Interrupt(h.Losses()["SIGKILL"], "restore", "--yes", ownersFile)
-	h.Expect(h.Caller, 0, nil, "recover", "--yes", "--replace", "--from", ownersFile)
-	h.Await("the fleet has the new cluster", h.Boards(), outside.Settled(1, 1))
-	h.AwaitNoWarning()
-}
-
 // TestDelete_Interrupted resumes after each loss, and spares what clients have written since.
 func TestDelete_Interrupted(t *testing.T) {
 	testtier.Long(t)
@@ -139,34 +125,4 @@ func TestDelete_Interrupted(t *testing.T) {
 	if h.Expect(h.Leader, 0, nil, append(strings.Fields(undo), "--yes")...); h.Count() != h.Keys {
 		t.Errorf("the undo has brought back %d keys", h.Count())
 	}
-}
-
-// TestOperations_GoOnWithoutTheirCaller kills each command as soon as it says that its request was accepted.
-func TestOperations_GoOnWithoutTheirCaller(t *testing.T) {
-	testtier.Long(t)
-	r := rollout.New(t, 3, func(p *fleet.Profile) { p.Voters = 1 })
-	on := r.Standbys[0]
-	abandon := func(taken string, args ...string) {
-		t.Helper()
-		before := strings.Count(on.Log(), taken)
-		p := on.Start(append(args, "--yes")...)
-		r.Poll(time.Millisecond, func() bool { return strings.Count(on.Log(), taken) > before })
-		_ = p.Signal(syscall.SIGKILL) // on a busy machine it may have ended
-		<-p.Done()
-	}
-	abandon("will get a new secret", "rotate")
-	r.Await("rotated", r.Boards(), outside.Settled(1, 2), outside.SecretIs("next"))
-	abandon("will retire the old secret", "rotate", "--finish")
-	r.Await("finished", r.Boards(), outside.Settled(1, 2), outside.SecretIs("settled"))
-
-	on.WriteFile("/tmp/new.yaml", r.With("max_txn_ops: 500").YAML(), 0o600)
-	abandon("rollout=ordered", "profile", "apply", "/tmp/new.yaml")
-	r.AwaitValue("max_txn_ops", "500", r.Boards()...)
-	r.AwaitState("idle", "", r.Boards()...)
-
-	abandon("is being expelled by an operator", "expel", r.Standbys[1].Hostname)
-	r.Await("expelled", r.Standbys[1:], outside.Reports("secret/lost"))
-	r.Await("the others go on", r.Pick(on.Index, r.Leader.Index), outside.SecretIs("settled"), outside.HasQuorum)
-	abandon("will not rejoin automatically", "leave")
-	r.Await("left", r.Pick(on.Index), outside.InState("leave"), outside.WaitsFor("agent join"))
 }

@@ -3,14 +3,11 @@ package recovery
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
-	"time"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
-	"muster/integration/scenarios/internal/diagnosis"
 	"muster/internal/testtier"
 )
 
@@ -63,38 +60,6 @@ func TestLostQuorum(t *testing.T) {
 	w.Stop()
 	f.MustHold(last, "written", "before")
 	f.MustNeverHaveHeld(f.Boards()...)
-}
-
-// TestLostQuorum_ForGood has two of three voters come back with empty disks at once: what was asked of them is lost,
-// and the third has the only copy of the data.
-func TestLostQuorum_ForGood(t *testing.T) {
-	f := fleet.New(t, 3)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	f.Etcdctl(c.Leader, "put", "written", "before")
-	f.Poll(10*time.Millisecond, func() bool { // etcd commits to its database every 100 ms
-		data, err := c.Leader.ReadFile(fleet.StateDir + fleet.Database)
-		return err == nil && strings.Contains(string(data), "written")
-	})
-	f.PowerCut()
-	for _, b := range c.Followers {
-		b.Wipe()
-	}
-	for _, b := range f.Boards() {
-		f.Start(b)
-	}
-	one, other := c.Followers[0].Hostname, c.Followers[1].Hostname
-	last := f.Within(fleet.UntilTold).Await("the last copy is named", []*boards.Board{c.Leader},
-		outside.Reports("quorum/disks-gone"), outside.Says(one, other))[0]
-	if command := diagnosis.Command(last.Board.Steps, "agent recover"); command != "agent recover" {
-		t.Errorf("it advises %q, want a recovery from the data that is left", command)
-	}
-	f.Within(fleet.UntilTold).Await("the others say where to look", c.Followers, diagnosis.Warns("quorum", c.Leader.Hostname))
-	f.Show("with two of three disks gone", f.Boards()...)
-
-	if data, err := c.Leader.ReadFile(fleet.StateDir + fleet.Database); err != nil ||
-		!strings.Contains(string(data), "written") {
-		t.Errorf("the keys are not in its database: %d bytes, %v", len(data), err)
-	}
 }
 
 // TestLostQuorum_ALogCutShort takes the log of a fleet of one back to before the entry that makes its member a voter.

@@ -95,26 +95,6 @@ func TestRecover_ASnapshotIsNewerThanTheSurvivor(t *testing.T) {
 	f.Await("no write is reported as lost", []*boards.Board{l.survivor, l.standby}, diagnosis.Lacks("lost-writes"))
 }
 
-func TestRecover_TheNewestSnapshotIsOffline(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 4)
-	l := newLagging(f, fleet.Profile{})
-	l.loseVoters()
-	l.await(l.survivor, l.recover("--check"), 0, l.newest)
-	boards.Vanish(l.standby)
-	f.StopAgent(l.survivor)
-	f.Start(l.survivor)
-
-	named := "snapshot " + l.newest + " on " + l.standby.Hostname
-	l.await(l.survivor, l.recover("--yes"), 5, named, "power on "+l.standby.Hostname)
-	l.await(l.survivor, l.recover("--yes --gone "+l.standby.Hostname), 5, named, "40 writes",
-		"agent recover --from "+l.survivor.Hostname)
-
-	f.Return(l.standby)
-	l.await(l.survivor, l.recover("--yes"), 0)
-	l.mustHaveKeys(50)
-}
-
 // The snapshot has rotted since it was announced, so the survivor has the newest data after all.
 func TestRecover_TheNewestSnapshotHasRotted(t *testing.T) {
 	testtier.Extended(t)

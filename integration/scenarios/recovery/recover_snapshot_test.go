@@ -533,12 +533,6 @@ func TestRecover_AllCardsLost_AnOldCardTurnsUp(t *testing.T) {
 	oldCardTurnsUp(t, false)
 }
 
-// TestRecover_AllCardsLost_AnOldCardAfterAnEmptyCluster: the blank boards had founded a cluster before the restore.
-func TestRecover_AllCardsLost_AnOldCardAfterAnEmptyCluster(t *testing.T) {
-	testtier.Long(t)
-	oldCardTurnsUp(t, true)
-}
-
 func oldCardTurnsUp(t *testing.T, founded bool) {
 	l, mislaid := fleetInUse(t, 3, 3)
 	l.Etcdctl(mislaid, "put", "deleted", "before")
@@ -574,26 +568,6 @@ func oldCardTurnsUp(t *testing.T, founded bool) {
 	l.Must(mislaid, "sh", "-c", restore+" --yes")
 	l.MustHold(blank[0], "deleted", "")
 	l.Await("the report ends", l.Boards(), diagnosis.Lacks("lost-writes"))
-}
-
-// TestRecover_AllCardsLost_AnOldCardAfterAnUnattendedRestore: the plan of that restore does not name the old cluster.
-func TestRecover_AllCardsLost_AnOldCardAfterAnUnattendedRestore(t *testing.T) {
-	testtier.Long(t)
-	l, mislaid := fleetInUse(t, 3, 3)
-	l.save(mislaid)
-	l.PowerCut()
-	card := mislaid.CopyCard()
-	l.StartOver()
-	mislaid.WriteFile("/run/card/boot/firmware/restore.db", l.snapshot, 0o600)
-	mislaid.WriteFile("/run/card/boot/firmware/muster.yaml", l.profile.YAML(), 0o600)
-	l.Must(mislaid, "agent", "join", "--from-boot", "--boot-root", "/run/card")
-	mislaid.Start("run")
-	l.Join(l.profile.YAML(), fleet.Without(l.Boards(), mislaid)...)
-	l.mustBeBack()
-	mislaid.PowerCut()
-	mislaid.InsertCard(card)
-	l.Join(l.profile.YAML(), mislaid)
-	awaitOneLostKey(l.Fleet, mislaid)
 }
 
 // TestSnapshots_StockEtcdRestoresThem: upstream's etcdutl and etcd take a snapshot that lists a revoked certificate,

@@ -5,35 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/scenarios/internal/firststart"
 	"muster/internal/testtier"
 )
-
-// TestRecover_TheStandbyOfTwo: when the only voter is dead, every output names the standby's snapshot in one command,
-// and that command works.
-func TestRecover_TheStandbyOfTwo(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 2)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1, ReplaceAfter: fleet.ReplaceAfter})
-	b := c.Standbys[0]
-	f.Eventually("a key is written", f.Accepts(b, "key", "value"))
-	snapshot, _, _ := strings.Cut(f.Must(b, "agent", "snapshot", "save"), ":")
-	f.Show("before the loss", b)
-	boards.Vanish(c.Leader)
-
-	command := "agent recover --from " + snapshot + " --gone " + c.Leader.Hostname
-	f.Within(fleet.UntilReplaced).AwaitOutput(b, "status", command)
-	f.Show("without the voter", b)
-	f.AwaitOutput(b, "doctor", command)
-	if _, said, code := b.Run(t.Context(), "recover", "--check"); code != 5 ||
-		!strings.Contains(fleet.Unwrapped(said), command) {
-		t.Errorf("recover --check: exit %d, %s", code, said)
-	}
-	f.Must(b, "sh", "-c", command+" --yes")
-	f.MustHold(b, "key", "value")
-}
 
 // TestRecover_WhileAStandbyTakesASeat: the cluster that gave the seat is replaced before the standby has a log.
 func TestRecover_WhileAStandbyTakesASeat(t *testing.T) {

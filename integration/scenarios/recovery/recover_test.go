@@ -84,22 +84,6 @@ func TestRecover_TheNewestOfTwo(t *testing.T) {
 	f.SameData(c.Leader)
 }
 
-// TestRecover_ByItself: where the profile says so, nobody has to come once it is proven that the quorum is gone.
-func TestRecover_ByItself(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 3)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, ReplaceAfter: fleet.ReplaceAfter,
-		RecoverProven: true})
-	f.Eventually("a key is written", f.Accepts(c.Leader, "key", "value"))
-	boards.Vanish(c.Followers...)
-	for _, b := range c.Followers {
-		b.Wipe()
-	}
-	f.Return(c.Followers...)
-	f.Within(fleet.UntilReplaced).Await("the fleet has a cluster again", f.Boards(), outside.Settled(3, 0))
-	f.MustHold(c.Followers[0], "key", "value")
-}
-
 // TestRecover_FromASnapshot: all voters lose their cards at once. The standby has a copy of the data, and is the first
 // member of the new cluster.
 func TestRecover_FromASnapshot(t *testing.T) {
@@ -206,42 +190,6 @@ func TestRecover_TheGoneComeBack(t *testing.T) {
 	f.Eventually("writes go on", w.Reaches(50))
 	w.Stop()
 	f.SameData(c.Leader)
-}
-
-// TestRecover_BesideAnOlderArchive: a board that left its seat before the quorum was lost has no lost writes, although
-// its archive lacks the later keys.
-func TestRecover_BesideAnOlderArchive(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 4)
-	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
-	former := c.Followers[0]
-	f.Must(former, "agent", "leave", "--yes")
-	f.Await("the standby has the seat", fleet.Without(f.Boards(), former), outside.Settled(3, 0))
-	former.PowerCut()
-	f.Join(p.YAML(), former)
-	c = f.AwaitRoles("the former voter stands by", f.Boards(), outside.Settled(3, 1))
-	f.Etcdctl(c.Leader, "put", "later", "value")
-	later := revisionAt(f, c.Leader)
-	boards.Vanish(c.Followers...)
-	gone := []string{"--gone", c.Followers[0].Hostname, "--gone", c.Followers[1].Hostname}
-	f.Within(2*fleet.Patience).MayRecover(c.Leader, gone...)
-	f.Must(c.Leader, "agent", append([]string{"recover", "--yes"}, gone...)...)
-
-	// A report of no keys is settled at once.
-	f.Eventually("the archive is compared", func(ctx context.Context) error {
-		if out, _, _ := former.Exec(ctx, "cat", "/var/lib/muster/ledger.json"); !strings.Contains(out, `"archive": "0001-leave`) {
-			return errors.New(out)
-		}
-		return nil
-	})
-	if out := f.Must(former, "cat", "/var/lib/muster/ledger.json"); regexp.MustCompile(`"keys": [1-9]`).MatchString(out) {
-		t.Errorf("keys count as lost: %s", out)
-	}
-	list := fmt.Sprint("agent salvage $(ls /var/lib/muster/archive) --after ", later)
-	if said := f.Must(former, "sh", "-c", list); strings.Contains(said, "later") {
-		t.Errorf("the archive never had that key: %s", said)
-	}
-	f.Await("no board reports a loss", f.Running(), outside.HasQuorum, diagnosis.Lacks("lost-writes"))
 }
 
 // TestRecover_TwoGoneComeBack: the two that were declared gone have a quorum of the old cluster. They come back

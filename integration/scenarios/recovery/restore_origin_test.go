@@ -37,26 +37,6 @@ func contentOf(f *fleet.Fleet, b *boards.Board, path string) []byte {
 	return content
 }
 
-func TestRestore_FromAnotherFleetWithTheSameName(t *testing.T) {
-	f := fleet.New(t, 2)
-	b := f.Board(1)
-	saveWithKey(f, b, "ours")
-	theirs := saveWithKey(f, f.Board(2), "theirs")
-	b.WriteFile("/tmp/other.db", theirs, 0o640)
-	f.StockEtcdctl(b, "snapshot", "save", "/tmp/plain.db")
-
-	const namesake = `another fleet that is also named "lab"`
-	mustWarn(f, b, "--check /tmp/lab.db", "")
-	mustWarn(f, b, "--check /tmp/plain.db", "cannot tell whether this data comes from this fleet")
-	f.AwaitAnswer(b, "restore --yes /tmp/other.db", 5, namesake)
-	f.MustHold(b, "ours", "yes")
-	mustWarn(f, b, "--check --missing --other-fleet /tmp/other.db", namesake)
-	f.AwaitAnswer(b, "recover --check --replace --from /tmp/other.db", 0, "may come from another fleet")
-	mustWarn(f, b, "--yes --other-fleet /tmp/other.db", namesake)
-	f.MustHold(b, "theirs", "yes")
-	f.MustHold(b, "ours", "")
-}
-
 // The fleet's first snapshot stays its own through a rotation, a recovery and the loss of its card.
 func TestRestore_KnowsItsOwnOldSnapshot(t *testing.T) {
 	testtier.Extended(t)

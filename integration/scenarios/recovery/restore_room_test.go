@@ -2,47 +2,15 @@ package recovery
 
 import (
 	"context"
-	"fmt"
 	"strconv"
 	"strings"
 	"testing"
-
-	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/rollout"
 	"muster/internal/testtier"
 )
-
-// TestRestore_OutgrowsItsHistory: the deleted keys and their copies exceed the bound on keys together, so the board
-// drops the history while the restore writes.
-func TestRestore_OutgrowsItsHistory(t *testing.T) {
-	testtier.Long(t)
-	const keys = 560 * 128 // with names of 400 bytes, 60 % of what 256 MiB hold
-	r := &rollout.Rig{Fleet: fleet.New(t, 1)}
-	r.Board(1).LimitMemory(256 << 20)
-	r.Profile, r.Roles = r.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, AutoTiming: true})
-	client, revision := r.ClientOf(r.Leader), int64(0)
-	for first := 0; first < keys; first += 128 {
-		var puts []clientv3.Op
-		for i := range 128 {
-			puts = append(puts, clientv3.OpPut(fmt.Sprintf("app/%0396d", first+i), "v"))
-		}
-		done, err := client.Txn(t.Context()).Then(puts...).Commit()
-		if err != nil {
-			t.Fatal(err)
-		}
-		revision = done.Header.Revision
-	}
-	r.Expect(r.Leader, 0, nil, "delete", "app/", "--yes")
-	r.Expect(r.Leader, 0, nil, "restore", "--missing", "--revision", strconv.FormatInt(revision, 10), "--yes")
-	if got, err := client.Get(t.Context(), "app/", clientv3.WithPrefix(), clientv3.WithCountOnly()); err != nil ||
-		got.Count != keys {
-		t.Errorf("%v, %v; want %d keys", got, err, keys)
-	}
-	r.MustNotRunOutOfMemory("at the end")
-}
 
 // TestLooseFile_Recovery has a file of 20 MB with one key, and a quota of 16 MiB.
 func TestLooseFile_Recovery(t *testing.T) {

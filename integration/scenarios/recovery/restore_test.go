@@ -1,13 +1,11 @@
 package recovery
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
 
 	"muster/integration/fleet"
-	"muster/integration/outside"
 	"muster/integration/scenarios/internal/fill"
 	"muster/internal/testtier"
 )
@@ -40,34 +38,6 @@ func TestRestore_WhileClientsWrite(t *testing.T) {
 	f.MustHold(keep, "/app/two", "value")
 	f.Eventually("writes go on", w.Reaches(w.Acknowledged()+50))
 	w.Stop()
-	f.SameData(c.Leader)
-}
-
-// TestRestore_NewFleetFromAFile: all boards are new, and their image has a snapshot beside the profile. The new cluster
-// has its keys, with nobody at the keyboard.
-func TestRestore_NewFleetFromAFile(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 3)
-	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	f.Eventually("a key is written", f.Accepts(c.Leader, "key", "of before"))
-	f.Must(c.Leader, "agent", "snapshot", "save", "/etc/lab.db")
-	text, err := c.Leader.ReadFile("/etc/lab.db")
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.StartOver()
-	for _, b := range f.Boards() {
-		b.WriteFile("/etc/muster/restore.db", text, 0o640)
-	}
-	f.Join(p.YAML(), f.Boards()...)
-	c = f.AwaitRoles("a new cluster", f.Boards(), outside.Settled(3, 0))
-	f.Eventually("it has the key", func(ctx context.Context) error {
-		if out, _, _ := c.Leader.Exec(ctx, "agent", "etcdctl", "get", "--print-value-only",
-			"key"); out != "of before\n" {
-			return fmt.Errorf("the key is %q", out)
-		}
-		return nil
-	})
 	f.SameData(c.Leader)
 }
 

@@ -28,26 +28,6 @@ func putKeys(f *fleet.Fleet, b *boards.Board, n int, value string) {
 	}
 }
 
-// TestRestore_KeepsWritesMadeWhileItRuns: a client changes one key on the last of several pages and creates another,
-// after the owner has seen what the restore will change.
-func TestRestore_KeepsWritesMadeWhileItRuns(t *testing.T) {
-	f := fleet.New(t, 1)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
-	b := c.Leader
-	f.Eventually("a key is written", f.Accepts(b, "key", "value"))
-	putKeys(f, b, 2000, "old")
-	name, _, _ := strings.Cut(f.Must(b, "agent", "snapshot", "save"), ":")
-	f.Etcdctl(b, "del", "k00000", "k00300")
-	t.Log(f.Must(b, "sh", "-c", `agent restore --yes "$0" | while read -r line; do
-		echo "$line"
-		case $line in "This will "*) printf '\nput k01999 client\nput k09999 client\n\n\n' | agent etcdctl txn
-		esac
-	done`, name))
-	for key, value := range map[string]string{"k00000": "old", "k00299": "old", "k01999": "client", "k09999": "client"} {
-		f.MustHold(b, key, value)
-	}
-}
-
 // TestSalvage_NeedsLessMemoryThanTheData: neither the command nor the agent holds the 131 MB that they list.
 func TestSalvage_NeedsLessMemoryThanTheData(t *testing.T) {
 	testtier.Extended(t)

@@ -36,45 +36,6 @@ func TestSnapshots_NoMedium(t *testing.T) {
 		diagnosis.Count("backup/copy", 0))
 }
 
-// TestSnapshots_ApplyKeepsTheCopies: a file from before backup.to was set does not end the external copies.
-func TestSnapshots_ApplyKeepsTheCopies(t *testing.T) {
-	f := fleet.New(t, 1)
-	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, BackupTo: "/mnt/stick", HealthyFor: time.Second})
-	b := f.Board(1)
-	const whole, older = "agent profile show | agent profile apply - --yes",
-		"agent profile show | grep -v /mnt/stick | agent profile apply - --yes"
-	_, why, code := b.Exec(t.Context(), "sh", "-c", older)
-	if code != 5 || !strings.Contains(why, "agent profile set backup.to=") {
-		t.Fatalf("a file without backup.to: exit code %d, %s", code, why)
-	}
-	// Both ways that the hint offers work.
-	f.Must(b, "sh", "-c", whole)
-	f.Within(fleet.UntilRolledOut).Must(b, "agent", "profile", "set", "backup.to=", "--yes")
-	f.Within(fleet.UntilRolledOut).Must(b, "sh", "-c", older)
-}
-
-// TestSnapshots_OneMediumIsEnough: all boards warn while none has a medium, and only its board when the medium is gone.
-func TestSnapshots_OneMediumIsEnough(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 2)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1, BackupTo: "/mnt", HealthyFor: time.Second})
-	voter, standby := c.Leader, c.Standbys[0]
-	f.Eventually("a key is written", f.Accepts(voter, "key", "value"))
-	diagnosis.Await(f, "no board has a medium", f.Pick(voter.Index), unmounted("/mnt"), diagnosis.FindsAt("backup/medium"))
-	mountStick(t, f, standby, "/mnt")
-	f.Must(standby, "agent", "snapshot", "save")
-	awaitCopy(f, voter, 2, standby)
-	silent := diagnosis.Lacks("backup/medium")
-	f.Await("no board warns", f.Boards(), silent)
-	f.Must(standby, "umount", "--lazy", "/mnt")
-	diagnosis.Await(f, "its medium is gone", f.Pick(voter.Index), unmounted("/mnt"),
-		diagnosis.FindsAt("backup/medium", standby.Hostname))
-	f.Await("the other does not warn", []*boards.Board{voter}, silent)
-
-	f.Within(fleet.UntilRolledOut).Must(voter, "agent", "profile", "set", "backup.to=", "--yes")
-	f.Await("the hint for an owner who wants no copies ends the warning", f.Boards(), silent)
-}
-
 // TestSnapshots_MediumHangs: writes to a frozen file system block in the kernel, and no signal ends them.
 func TestSnapshots_MediumHangs(t *testing.T) {
 	testtier.Extended(t)

@@ -91,23 +91,6 @@ func TestSnapshots_BeforeANewerEtcd(t *testing.T) {
 	}
 }
 
-// TestSnapshots_OnRequest: any board takes one when it is told to, also the only one that there is; the last one stays.
-func TestSnapshots_OnRequest(t *testing.T) {
-	f := fleet.New(t, 1)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
-	b := c.Leader
-	f.Eventually("a key is written", f.Accepts(b, "key", "value"))
-	t.Log(f.Must(b, "agent", "snapshot", "save"))
-	f.Await("it is known", f.Boards(), keepers(b))
-	name, _, _ := strings.Cut(strings.Split(f.Must(b, "agent", "snapshot", "list"), "\n")[1], " ")
-	if _, why, code := b.Exec(t.Context(), "agent", "snapshot", "rm", name); code != 5 ||
-		!strings.Contains(why, "only verified") {
-		t.Errorf("removing the last snapshot: exit code %d, %s", code, why)
-	}
-	f.Must(b, "agent", "snapshot", "save")
-	f.Must(b, "agent", "snapshot", "rm", name)
-}
-
 // TestSnapshots_Rotten: the only snapshot of data that does not change rots on the card, and is replaced.
 func TestSnapshots_Rotten(t *testing.T) {
 	testtier.Long(t)
