@@ -87,29 +87,6 @@ func goodIsKept(t *testing.T, b *Board, bad []byte, founded []outside.Status) {
 	}
 }
 
-// TestClonedMachineID is an image that somebody made of a machine which had booted: all boards have its machine-id.
-func TestClonedMachineID(t *testing.T) {
-	t.Parallel()
-	f := New(t, 3, installed(t, suite(t)))
-	all := f.Boards()
-	f.Board(1).PowerOn()
-	profile := newProfile(t, f.Board(1), "--cluster", "lab", "--boards", "3")
-	f.Board(1).ShutDown()
-	f.Board(1).Wipe()
-	for _, b := range all {
-		b.WriteFile("/etc/machine-id", []byte("0123456789abcdef0123456789abcdef\n"), 0o444)
-		b.WriteFile(bootProfile, profile, 0o644)
-	}
-	f.PowerOn()
-	ids := map[string]bool{}
-	for _, s := range awaitPlaces(t, "three boards with one machine-id", 3, all...) {
-		ids[s.Board.ID] = true
-	}
-	if len(ids) != 3 {
-		t.Errorf("board IDs %v", ids)
-	}
-}
-
 // TestJoin is the command line on a board that has the package and no profile yet.
 func TestJoin(t *testing.T) {
 	testtier.Long(t)

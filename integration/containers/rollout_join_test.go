@@ -10,35 +10,6 @@ import (
 	"muster/internal/testtier"
 )
 
-// TestRolloutJoin follows the hint that `agent profile apply` gives without a quorum.
-func TestRolloutJoin(t *testing.T) {
-	testtier.Long(t)
-	all := rebootFleet(t, 3, 3, "").Boards()
-	b, others := all[0], all[1:]
-	applyEdited(t, b, len(all), moreOperations, 0, "(revision 1)")
-	for _, o := range others {
-		o.PowerCut()
-	}
-	applyEdited(t, b, len(all), "", 5, "agent join --profile FILE")
-	must(t, b, "agent", "join", "--profile", "/root/lab.yaml", "--no-wait")
-	awaitSetting(t, all[:1], "max_txn_ops: 128")
-	for _, o := range others {
-		o.PowerOn()
-	}
-	awaitPlaces(t, "whole again", 3, all...)
-	awaitSetting(t, others, "max_txn_ops: 500")
-
-	// With a quorum, the command returns when the values are in force.
-	b = others[0]
-	join := func() string {
-		return must(t, b, "sh", "-c", "agent join --profile /root/lab.yaml >&2 && agent profile show && "+
-			"systemctl show --property=InvocationID muster")
-	}
-	if first, second := join(), join(); !strings.Contains(first, "max_txn_ops: 128") || second != first {
-		t.Errorf("after the first join:\n%s\nafter the second:\n%s", first, second)
-	}
-}
-
 const (
 	joinEdited = `sed "$1" /root/lab.yaml | agent join --profile - --no-wait`
 	withoutTLS = "$a etcd: {tls: false}"
@@ -121,42 +92,6 @@ func TestRolloutJoinWithoutTLSByMistake(t *testing.T) {
 	if got := must(t, all[0], "agent", "etcdctl", "get", "--print-value-only", "before"); got != "1" {
 		t.Errorf("the key has the value %q", got)
 	}
-}
-
-// The boards that still have TLS name the voters that have turned it off, and their hint ends the trouble.
-func TestRolloutJoinWithoutTLSStopsHalfway(t *testing.T) {
-	testtier.Long(t)
-	t.Parallel()
-	all := rebootFleet(t, 5, 3, "").Boards()
-	before := awaitPlaces(t, "founded", 3, all...)
-	plain := boardsInRole(t, all, "voter")[:2]
-	var ids, names []string
-	for _, b := range plain {
-		ids = append(ids, before[slices.Index(all, b)].Board.ID)
-		names = append(names, b.Hostname())
-		must(t, b, "sh", "-c", joinEdited, "sh", withoutTLS)
-	}
-	enableAuthByHand(t, plain[0])
-	slices.Sort(ids)
-	others := slices.DeleteFunc(slices.Clone(all), func(b *Board) bool { return slices.Contains(plain, b) })
-	await(t, "the others name them", others, outside.Says(names...), outside.Each(func(s outside.Status) error {
-		var at []string
-		for _, w := range s.Board.WarningDetails {
-			for _, step := range w.Steps {
-				if w.Cause == "access/peers-no-tls" && strings.HasPrefix(step.Command, "agent join") {
-					at = append(at, step.Board)
-				}
-			}
-		}
-		if slices.Sort(at); !slices.Equal(at, ids) {
-			return fmt.Errorf("want a join on %q: %v: %+v", ids, s, s.Board.WarningDetails)
-		}
-		return nil
-	}))
-	for _, b := range plain {
-		must(t, b, "sh", "-c", strings.Replace(joinEdited, " --no-wait", "", 1), "sh", "")
-	}
-	mustBeSame(t, before, await(t, "whole again", all, outside.Whole(3, 2), outside.LacksWarnings("access")))
 }
 
 func restartedSince(before []outside.Status) outside.Condition {

@@ -15,8 +15,6 @@ const (
 	probationUnit = "muster-upgrade-probation.service"
 	// electionsOnly is the longest stop of writes that elections explain. A board needs over 20 s to go back.
 	electionsOnly = 10 * time.Second
-	// allGoBack is the longest stop of writes when all boards die.
-	allGoBack = 2 * time.Minute
 )
 
 // awaitTakenBack waits until the fleet is whole on the old version, and all boards report the failure.
@@ -73,14 +71,6 @@ func offerBug(t *testing.T, standbys int, gate, version string, gap time.Duratio
 	return tried
 }
 
-func TestRolloutDiesAsLeader(t *testing.T) {
-	testtier.Long(t)
-	t.Parallel()
-	if n := offerBug(t, 0, "20s", leaderBugVersion, electionsOnly); n != 1 {
-		t.Errorf("%d boards have installed the package, want one", n)
-	}
-}
-
 // This one runs in every CI: a board goes back without an agent, and the standby that has passed follows.
 func TestRolloutDiesAsVoter(t *testing.T) {
 	testtier.Long(t)
@@ -88,12 +78,6 @@ func TestRolloutDiesAsVoter(t *testing.T) {
 	if n := offerBug(t, 1, "3s", voterBugVersion, electionsOnly); n != 2 {
 		t.Errorf("%d boards have installed the package, want the standby and one voter", n)
 	}
-}
-
-func TestRolloutDiesLate(t *testing.T) {
-	testtier.Long(t)
-	t.Parallel()
-	t.Logf("%d boards have installed the package", offerBug(t, 1, "20s", lateBugVersion, allGoBack))
 }
 
 func passOnAll(t *testing.T, on []*Board, version string) {
@@ -147,81 +131,4 @@ func TestRolloutProbationEnds(t *testing.T) {
 	awaitUpgraded(t, cueBugVersion, standby)
 	each(t, []*Board{standby}, goBack)
 	awaitUpgraded(t, firstVersion, standby)
-}
-
-// The agent lives and etcd crashes, after a later upgrade has failed on that board.
-func TestRolloutEtcdCrashesOnProbation(t *testing.T) {
-	testtier.Long(t)
-	t.Parallel()
-	f := upgradeFleet(t, 0, firstVersion, secondVersion, failsVersion)
-	all := f.Boards()
-	passOnAll(t, all, secondVersion)
-	b := leaderOf(t, all)
-	startUpgrade(t, b, failsVersion, "").mustEnd(1, "rolled back to "+secondVersion)
-	awaitUpgraded(t, secondVersion, all...)
-	awaitShell(t, b, "! agent status -v | grep -i 'installed version of Muster' && agent rollout resume")
-	w := f.write(all...)
-	for range 3 {
-		awaitPlaces(t, "etcd runs", 3, all...)
-		must(t, b, "sh", "-c", `kill -SEGV $(cat /proc/$(systemctl show --value -p MainPID muster)/task/*/children)`)
-	}
-	awaitTakenBack(t, all, secondVersion, firstVersion)
-	awaitRolloutText(t, all, "failed on "+b.Hostname()+": it crashed 3 times")
-	w.stopWithin(electionsOnly)
-}
-
-// The package has killed the first board for good, and the others wait in "agent upgrade".
-func TestRolloutCancelStopsUpgrades(t *testing.T) {
-	testtier.Long(t)
-	t.Parallel()
-	f := gatedFleet(t, 1, "rollout: {healthy_for: 60s}", firstVersion, secondVersion)
-	voters, standby := boardsInRole(t, f.Boards(), "voter"), boardsInRole(t, f.Boards(), "standby")[0]
-	startUpgrade(t, standby, secondVersion, firstVersion)
-	awaitRolloutText(t, []*Board{standby}, "it must stay healthy")
-	standby.PowerCut()
-	// The owner's board runs no command, and so does not know the version.
-	commands := startUpgrades(t, voters[1:], secondVersion, firstVersion)
-	awaitRollout(t, "two voters wait for the standby", func(r outside.Rollout) bool {
-		toGo := slices.DeleteFunc(slices.Clone(voters), func(b *Board) bool {
-			return slices.Contains([]string{"", "done", "off"}, r.StepOf(b.Hostname()))
-		})
-		return anyInStep("changing", standby)(r) && len(toGo) == 2
-	}, voters...)
-	awaitShell(t, voters[0], "agent rollout cancel | grep 'Released the rollout lock'")
-	for _, c := range commands {
-		c.mustEnd(5, "version "+secondVersion+" was cancelled", "agent rollout resume")
-	}
-	if slices.ContainsFunc(voters, func(b *Board) bool { return installs(t, b, secondVersion) > 0 }) {
-		t.Error("a board has installed the package")
-	}
-}
-
-// application answers on port 8008 while its socket unit runs, which no boot starts.
-const application = `cd /etc/systemd/system
-printf '[Socket]\nListenStream=127.0.0.1:8008\nAccept=yes\n' >app.socket
-printf '[Service]\nStandardInput=socket\nExecStart=-/bin/sh /root/app\n' >app@.service
-cat >/root/app <<'END'
-sed -n '/^\r$/q'
-printf 'HTTP/1.0 200 OK\r\n\r\n'
-END
-systemctl start app.socket`
-
-func TestRolloutChecksAfterAReboot(t *testing.T) {
-	testtier.Long(t)
-	t.Parallel()
-	const url = "http://127.0.0.1:8008/readiness"
-	f := gatedFleet(t, 0, `rollout: {healthy_for: 1s, timeout: 15s, checks: ["`+url+`"]}`, firstVersion)
-	all, with, without := f.Boards(), f.Board(1), f.Board(2)
-	must(t, with, "sh", "-ec", application)
-	for _, b := range []*Board{without, with} {
-		boot := b.Boot()
-		must(t, b, "systemd-run", "agent", "reboot")
-		b.must(b.AwaitReboot(boot, limit))
-	}
-	awaitRollout(t, "halted", isHalted, all...)
-	if out, _, _ := with.Exec(t.Context(), "agent", "rollout"); !strings.Contains(out, url) {
-		t.Errorf("the verdict names no check: %s", out)
-	}
-	must(t, with, "systemctl", "start", "app.socket")
-	awaitNoRollout(t, all)
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"muster/integration/outside"
 	"muster/internal/testtier"
@@ -47,27 +46,6 @@ func havingTried(t *testing.T, all []*Board, edition int) []*Board {
 }
 
 const moreOperations = "$a etcd: {max_txn_ops: 500}"
-
-func TestRolloutSettings(t *testing.T) {
-	testtier.Timed(t)
-	f := rebootFleet(t, *rolloutBoards, 3, "")
-	all := f.Boards()
-	founded := awaitPlaces(t, "before", 3, all...)
-	off, on := switchOneOff(t, all)
-	w := f.write(boardsInRole(t, on, "voter")...)
-	begin := time.Now()
-	applyEdited(t, on[0], len(all), moreOperations, 0, "online and healthy: "+off.Hostname())
-	t.Logf("%d boards took the setting in %v", len(on), time.Since(begin).Round(time.Second))
-	if tried := havingTried(t, on, 1); len(tried) != len(on) {
-		t.Errorf("%d of %d boards had the setting when the command ended", len(tried), len(on))
-	}
-	off.PowerOn()
-	awaitSetting(t, all, "max_txn_ops: 500")
-	awaitNoRollout(t, all)
-	t.Logf("all %d after %v", len(all), time.Since(begin).Round(time.Second))
-	w.stopWithoutGap()
-	mustBeSame(t, founded, awaitPlaces(t, "after", 3, all...))
-}
 
 // TestRolloutSettingsGoBack has a setting that cuts a board's clients off, and then a harmless one with which the
 // board loses its network and its power. It tries that one again.

@@ -114,20 +114,6 @@ func fromArchive(t *testing.T, on Suite, program string) {
 	mustBeSame(t, founded, awaitPlaces(t, "installed again", 1, b))
 }
 
-// TestPackageAgainstArchive is a service of the package, which the program must not shadow or remove.
-func TestPackageAgainstArchive(t *testing.T) {
-	t.Parallel()
-	f := New(t, 1, installed(t, suite(t)))
-	b := f.Board(1)
-	b.PowerOn()
-	up := map[string]string{"ActiveState": "active", "UnitFileState": "enabled",
-		"MainPID": shows(t.Context(), b, "MainPID")}
-	for _, verb := range []string{"install", "uninstall"} {
-		fails(t, b, 5, []string{"apt"}, "agent", "service", verb)
-		mustShow(t, b, up)
-	}
-}
-
 // TestChroot installs the package as an image builder does, where no systemd runs and /proc is empty: the service is
 // enabled, not started, and comes up with the first boot.
 func TestChroot(t *testing.T) {

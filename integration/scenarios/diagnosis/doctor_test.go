@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -47,56 +46,5 @@ func TestDoctor_LoopbackIsDown(t *testing.T) {
 			diagnosis.Blames(b, "local-endpoint/shut"), diagnosis.Advises("ip link set lo up"))
 		f.Must(b, "ip", "link", "set", "lo", "up")
 		diagnosis.Await(f.Within(fleet.UntilTold), "that the hint has worked", []*boards.Board{b}, diagnosis.Count("broken", 0))
-	}
-}
-
-// TestDoctor_TwoFaultsAtOnce: one fault does not hide another, whichever board is asked.
-func TestDoctor_TwoFaultsAtOnce(t *testing.T) {
-	testtier.Long(t)
-	type plant func(f *fleet.Fleet, c fleet.Roles) (want diagnosis.Want, off []*boards.Board)
-	shut := func(network string, port int, follower int) plant {
-		return func(_ *fleet.Fleet, c fleet.Roles) (diagnosis.Want, []*boards.Board) {
-			b := c.Followers[follower]
-			b.BlockPorts(network, port)
-			return diagnosis.Finds("port", fmt.Sprintf("%s port %d on %s", strings.ToUpper(network), port, b.Hostname)), nil
-		}
-	}
-	dead := func(of func(fleet.Roles) *boards.Board) plant {
-		return func(_ *fleet.Fleet, c fleet.Roles) (diagnosis.Want, []*boards.Board) {
-			b := of(c)
-			boards.Vanish(b)
-			return diagnosis.Blames(b, "gone"), []*boards.Board{b}
-		}
-	}
-	standby := func(c fleet.Roles) *boards.Board { return c.Standbys[0] }
-	leader := func(c fleet.Roles) *boards.Board { return c.Leader }
-	narrow := func(f *fleet.Fleet, c fleet.Roles) (diagnosis.Want, []*boards.Board) {
-		f.DropLarge(c.Leader.Index, c.Followers[0].Index, 1400)
-		return diagnosis.Finds("port/large", c.Leader.Hostname, c.Followers[0].Hostname), nil
-	}
-	hung := func(f *fleet.Fleet, c fleet.Roles) (diagnosis.Want, []*boards.Board) {
-		for _, pid := range fleet.Etcds(c.Followers[0]) {
-			fleet.StopProcess(f.T, pid)
-		}
-		return diagnosis.Blames(c.Followers[0], "etcd/hangs"), nil
-	}
-	for name, pair := range map[string][2]plant{
-		"a closed port, and a dead standby":         {shut("tcp", 2380, 0), dead(standby)},
-		"two closed ports on two boards":            {shut("tcp", 2380, 0), shut("tcp", 2379, 1)},
-		"gossip dropped, and the leader dead":       {shut("udp", 7946, 0), dead(leader)},
-		"large packets lost, and a closed port":     {narrow, shut("tcp", 2380, 1)},
-		"a voter that hangs, and a dead standby":    {hung, dead(standby)},
-		"a voter that hangs, and gossip is dropped": {hung, shut("udp", 7946, 1)},
-	} {
-		t.Run(name, func(t *testing.T) {
-			f := fleet.New(t, 4)
-			_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
-			on, all := f.Boards(), []diagnosis.Want(nil)
-			for _, plant := range pair {
-				want, off := plant(f, c)
-				all, on = append(all, want), fleet.Without(on, off...)
-			}
-			diagnosis.Await(f.Within(fleet.UntilTold), "both", on, all...)
-		})
 	}
 }

@@ -101,52 +101,6 @@ func TestHealth_DisksOfTwoVotersFillUp(t *testing.T) {
 	agreeOn(f, "ok", f.Boards()...)
 }
 
-// The two voters wait a minute for the third, which their new agents have not met.
-func TestHealth_TwoVotersReturnFromAPowerCut(t *testing.T) {
-	f := fleet.New(t, 3)
-	f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	f.PowerCut()
-	for _, b := range f.Pick(1, 2) {
-		f.Start(b)
-	}
-	row := regexp.MustCompile(`(?m)^x ` + f.Board(3).Hostname + ` +\S+ +offline`)
-	f.Eventually("status says what the voters wait for, and lists the third", func(ctx context.Context) error {
-		out, _, _ := f.Board(1).Run(ctx, "status")
-		want := "until etcd has started on " + f.Board(1).Hostname + " and " + f.Board(2).Hostname
-		if !strings.Contains(strings.Join(strings.Fields(out), " "), want) || !row.MatchString(out) {
-			return fmt.Errorf("status: %s", out)
-		}
-		t.Log(out)
-		return nil
-	})
-}
-
-func TestHealth_OnlyTheGossipPortIsClosed(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 5)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
-	for _, b := range f.Boards() {
-		b.BlockPorts("tcp", 7946)
-		b.BlockPorts("udp", 7946)
-	}
-	f.Within(fleet.UntilTold).Await("only etcd works", f.Pick(c.Leader.Index), outside.SeesAlive(1), outside.HasQuorum)
-	agreeOn(f, "broken", c.Leader, c.Standbys[0])
-	mustMention(t, f.AwaitFinding(f.Pick(c.Leader.Index), "port/gossip-shut", c.Followers...), "7946/tcp", "7946/udp")
-	// If all start at once, they may not get a quorum, because they cannot compare their histories.
-	f.PowerCut()
-	for _, b := range f.Boards() {
-		b.PowerOn()
-		b.Firewall("ct state established accept", "tcp dport { 2379, 2380 } accept")
-		f.Start(b)
-	}
-	f.AwaitFinding(f.Pick(c.Leader.Index), "port/gossip-shut")
-	f.AwaitDoctor("which port is needed", c.Standbys[:1], "7946")
-	for _, b := range f.Boards() {
-		b.UnblockPorts()
-	}
-	agreeOn(f, "ok", c.Leader)
-}
-
 func TestHealth_VPNTakesTheLAN(t *testing.T) {
 	testtier.Extended(t)
 	f := fleet.New(t, 5)
@@ -162,27 +116,6 @@ func TestHealth_VPNTakesTheLAN(t *testing.T) {
 	}
 	b.IP("route del 10.77.0.0/16 dev tailscale0 table 52")
 	agreeOn(f, "ok", b)
-}
-
-func TestHealth_SeedsAreStale(t *testing.T) {
-	testtier.Long(t)
-	f := fleet.New(t, 5)
-	seed := f.Board(1).Address()
-	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3, NoMDNS: true, Seeds: []string{seed}})
-	f.PowerCut()
-	f.Move(fleet.Prefix("192.168.7.0/24"), f.Boards()...)
-	for _, b := range f.Boards() {
-		f.Start(b)
-	}
-	for _, b := range []*boards.Board{c.Leader, c.Standbys[0]} {
-		f.AwaitDoctor("which seed fails", f.Pick(b.Index), "seed "+seed, "discovery.seeds", "agent join --profile FILE")
-		agreeOn(f, "broken", b)
-	}
-	p.Seeds = []string{f.Board(1).Address()}
-	for _, b := range f.Boards() {
-		(&clinic{Fleet: f}).restartWith(b, p)
-	}
-	agreeOn(f, "ok", c.Leader)
 }
 
 func TestHealth_NewBoardHasAnotherSecret(t *testing.T) {

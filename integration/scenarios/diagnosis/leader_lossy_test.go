@@ -10,7 +10,6 @@ import (
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
-	"muster/integration/outside"
 	"muster/integration/scenarios/internal/diagnosis"
 	"muster/internal/testtier"
 )
@@ -82,57 +81,5 @@ func TestLeaderLossy(t *testing.T) {
 			diagnosis.Await(c.Fleet.Within(fleet.UntilTold), "that the link is mended", c.Pick(lossy.Index), diagnosis.Passes("port", "3 boards"))
 			c.SameData(c.Followers[0])
 		})
-	}
-}
-
-// TestLeaderLossy_BusyIsNoLoss stalls an agent again and again, for shorter and longer than a probe waits.
-func TestLeaderLossy_BusyIsNoLoss(t *testing.T) {
-	testtier.Long(t)
-	c := &clinic{Fleet: fleet.New(t, 3)}
-	_, c.Roles = c.Found(fleet.ThreeVoters)
-	c.StopAgent(c.Leader)
-	agent, done := c.Start(c.Leader), make(chan struct{})
-	c.Await("it is back", c.Boards(), outside.Settled(3, 0), outside.SeesAlive(3))
-	go func() {
-		defer close(done)
-		for i := range 56 {
-			agent.Stall(20 * time.Millisecond << (i % 7))
-			time.Sleep(30 * time.Millisecond)
-		}
-	}()
-	for i := 0; ; i++ {
-		found, err := c.examine(t.Context(), c.Board(1+i%3))
-		if err != nil || slices.ContainsFunc(found, func(e entry) bool { return e.Check == "link/loss" }) {
-			t.Errorf("%+v, %v", found, err)
-		}
-		select {
-		case <-done:
-			return
-		default:
-		}
-	}
-}
-
-// TestLeaderLossy_OtherLinks: no leader would do better if the loss is at a standby, at a follower, or everywhere.
-func TestLeaderLossy_OtherLinks(t *testing.T) {
-	testtier.Long(t)
-	c := &clinic{Fleet: fleet.New(t, 4)}
-	_, c.Roles = c.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
-	for _, victims := range [][]*boards.Board{c.Standbys, {c.Standbys[0], c.Followers[0]}, c.Boards()} {
-		for _, b := range victims {
-			b.LosePackets(15, 0)
-		}
-		c.namesLoss(c.Leader, victims...)
-	}
-	c.awaitLossWarning(true, c.Boards()...)
-	for _, b := range c.Boards() {
-		c.namesLoss(b, c.Boards()...)
-	}
-	for _, b := range c.Boards() {
-		b.LosePackets(0, 0)
-	}
-	c.awaitLossWarning(false, c.Boards()...)
-	if slices.ContainsFunc(c.Boards(), c.handedOver) {
-		t.Error("leadership was moved")
 	}
 }

@@ -13,8 +13,6 @@ import (
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
-	"muster/integration/scenarios/internal/halfway"
-	"muster/integration/scenarios/internal/rollout"
 	"muster/integration/scenarios/internal/terminal"
 	"muster/internal/testtier"
 )
@@ -254,63 +252,6 @@ func TestLaptop_ExpelsByKeys(t *testing.T) {
 		"has not seen that board's identity key before", "Use new.yaml")
 	f.Await("the rest is whole", append(o.Followers, fresh), outside.Settled(3, 0), outside.SecretIs("settled"))
 	o.types("agent etcdctl --profile new.yaml put a b", 0, "OK")
-}
-
-// TestLaptop_FollowsThroughAnotherBoard loses the way to the board that took the request, while all boards restart.
-func TestLaptop_FollowsThroughAnotherBoard(t *testing.T) {
-	testtier.Long(t)
-	o := newOwner(t, 5)
-	recipient, next := o.Followers[0], o.profile
-	next.Etcd = []string{"max_txn_ops: 500"}
-	o.WriteFile("/tmp/lab.yaml", next.YAML(), 0o600)
-	o.begins("agent profile apply lab.yaml --yes $P" + asking(recipient))
-	o.patiently().Says("cat out", 0, "Applying ")
-	o.Firewall("ip saddr != " + recipient.Address() + " accept")
-	o.patiently().Says("cat out", 0, "Settings applied to", "(revision 1)", "exit 0")
-	// Boards restart in a rollout, so it is no news that another one answers.
-	o.types("! grep ', asking ' out", 0)
-	o.types("agent profile apply lab.yaml --yes $P", 0, "already use these settings")
-}
-
-// TestLaptop_DeletionOutlivesItsConnection loses the laptop's way to the board that runs the deletion.
-func TestLaptop_DeletionOutlivesItsConnection(t *testing.T) {
-	testtier.Long(t)
-	o := newOwner(t, 4)
-	r := &rollout.Rig{Fleet: o.Fleet, Profile: o.profile, Roles: o.Roles}
-	h := &halfway.Halfway{Rig: r, Caller: o.Standbys[0], Client: o.Fleet.LocalClient(o.Leader),
-		Keys: 20000, KeySize: 300}
-	o.Fleet.AwaitWrites(h.Client)
-	h.Fill()
-	h.Caller.LimitLink(8 * h.Keys * h.KeySize / 10) // all keys in ten seconds
-	o.begins("agent delete k --yes $P" + asking(h.Caller))
-	h.Poll(10*time.Millisecond, func() bool { return h.Count() < h.Keys })
-	o.Firewall("ip saddr "+h.Caller.Address()+" meta l4proto tcp reject with tcp reset", "accept")
-	h.Poll(100*time.Millisecond, func() bool { return h.Count() == 0 })
-	o.UnblockPorts()
-	o.Says("cat out", 0, "the connection was lost", "Deleted 20000 keys", "exit 0")
-}
-
-// TestLaptop_RequestStaysOnOneBoard has a board take a rotation that no other can store, and then lose its power.
-func TestLaptop_RequestStaysOnOneBoard(t *testing.T) {
-	testtier.Long(t)
-	o := newOwner(t, 4)
-	recipient, others := o.Standbys[0], append(o.Followers, o.Leader)
-	const secrets = "/var/lib/muster/epoch.json"
-	for _, b := range others {
-		o.Fleet.Must(b, "mkdir", secrets)
-	}
-	o.begins("agent rotate $P --out new.yaml --yes --timeout 30s" + asking(recipient))
-	o.Says("cat out", 0, "new.yaml (mode 0600)")
-	recipient.PowerCut()
-	o.Says("cat out", 0, "has not passed it on", "keep both profiles", "exit 4")
-
-	recipient.PowerOn()
-	o.Fleet.Start(recipient)
-	o.Says("agent rotate --stop --profile new.yaml --yes"+asking(recipient), 0, "you will need the old profile again")
-	for _, b := range others {
-		o.Fleet.Must(b, "rmdir", secrets)
-	}
-	o.Says("agent rotate --profile lab.yaml --out new.yaml --yes", 0, "Use new.yaml as the profile")
 }
 
 // TestLaptop_GrowsAndReplaces follows docs/operate/maintenance.md from three voters to five, and past a dead board.

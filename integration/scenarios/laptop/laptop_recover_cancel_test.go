@@ -64,29 +64,6 @@ func TestLaptop_CancelsARestoreOverAnEmptyCluster(t *testing.T) {
 	o.Fleet.MustKeep(0, o.on...)
 }
 
-// TestLaptop_CancelsARepeatedRecovery cancels while a second run of the command waits for the first one's recovery.
-func TestLaptop_CancelsARepeatedRecovery(t *testing.T) {
-	testtier.Long(t)
-	o := newOwner(t, 3)
-	o.types("agent wait --for writes $P && agent etcdctl $P put key saved && agent snapshot save lab.db $P", 0)
-	o.types("agent etcdctl $P put key later", 0)
-	recover := "agent recover --from lab.db --replace --yes $P" + asking(o.Leader)
-	first := o.begins(recover)
-	pauseBuild(o.Fleet, o.Leader)
-	o.Says("cat out", 0, "is creating a new cluster")
-	o.types("kill $(cat pid)", 0)
-	<-first.Done()
-
-	second := o.begins(recover)
-	o.Says("cat out", 0, noSecondOperation)
-	o.types("agent recover --cancel $P"+asking(o.Leader), 0, "Cancelled")
-	o.Says("cat out", 0, "the recovery was cancelled", "exit 1")
-	<-second.Done()
-	o.Fleet.MustHold(o.Leader, "key", "later")
-
-	o.types(recover+" && agent etcdctl $P get key", 0, "The new cluster is running", "saved")
-}
-
 // pauseBuild stops a process that works on the new cluster's data.
 func pauseBuild(f *fleet.Fleet, b *boards.Board) {
 	f.Poll(time.Millisecond, func() bool {

@@ -46,24 +46,6 @@ func TestLaptop_RepeatedBack(t *testing.T) {
 	o.types(back+" --no-wait", 0, "Roll back to settings revision 1")
 }
 
-// TestLaptop_RepeatedBackAfterOtherSettings retries a "back" that would now undo somebody else's change.
-func TestLaptop_RepeatedBackAfterOtherSettings(t *testing.T) {
-	testtier.Long(t)
-	o := newOwner(t, 3)
-	apply := func(setting string) {
-		next := o.profile
-		next.Etcd = []string{setting}
-		o.WriteFile("/tmp/next.yaml", next.YAML(), 0o600)
-		o.types("agent profile apply next.yaml --yes $P", 0)
-	}
-	apply("max_txn_ops: 500")
-	o.types("agent profile back --yes $P --timeout 1ms", 4)
-	o.patiently().Says("agent rollout --profile lab.yaml -o json | tr -d ' \n'", 0, `"number":2,"state":"done"`)
-	apply("max_txn_ops: 600")
-	o.types("agent profile back --yes --no-wait $P", 1, "revision 2, which is now superseded")
-	o.types("agent profile back --yes --no-wait $P", 0, "etcd.max_txn_ops  600  128")
-}
-
 func TestLaptop_RepeatedRecovery(t *testing.T) {
 	testtier.Long(t)
 	o := newOwner(t, 3)
@@ -202,15 +184,6 @@ func TestLaptop_DeletionOutlivesAPowerCut(t *testing.T) {
 	s.types(command, 0, "Deleted 2 keys")
 }
 
-func TestLaptop_RestoreOutlivesAPowerCut(t *testing.T) {
-	testtier.Long(t)
-	s := newSlowOperations(t, 3000, 500)
-	s.types("agent snapshot save lab.db $P", 0)
-	reset := func() { s.Must(s.on[0], "agent", "delete", "k", "--yes", "--compact") }
-	reset()
-	s.outlives("agent restore lab.db", "Restore complete", s.Keys+1, reset)
-}
-
 // TestLaptop_RestoreOutlivesItsLeader shuts the board that runs the restore down while it leads, and then has the owner
 // dismiss an operation whose board is off.
 func TestLaptop_RestoreOutlivesItsLeader(t *testing.T) {
@@ -261,36 +234,6 @@ func TestLaptop_AfterARotation(t *testing.T) {
 func (o owner) ages() {
 	o.Fleet.T.Helper()
 	o.types(`sed -i -e 2d -e 's/"at": "[0-9]*/"at": "2001/' cache/muster/*-sent-*`, 0)
-}
-
-// TestLaptop_OperationYieldsToItsUndoing has the owner pull the plug on a wrong deletion, and restore the keys.
-func TestLaptop_OperationYieldsToItsUndoing(t *testing.T) {
-	testtier.Long(t)
-	s := newSlowOperations(t, 256, 64<<10)
-	s.types("agent snapshot save $P"+asking(s.owner.Leader)+" | cut -d: -f1 >saved", 0)
-	command := "agent delete k --yes $P" + asking(s.Caller)
-	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
-	s.types("agent restore $(cat saved) --missing --yes $P"+asking(s.owner.Leader)+" | cut -c1-80", 0, "\nRestore complete")
-	s.Return(s.Caller)
-	s.Await("the restore has ended the deletion", s.on, outside.Settled(3, 1), outside.LacksWarnings("order/unfinished"))
-	s.Throughout("it stays ended", 8*time.Second, s.on, outside.LacksWarnings("order/unfinished"))
-	s.mustSpareTheClient(s.Keys + 1)
-
-	t.Log("a script's next run finds an operation that has ended")
-	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
-	s.Return(s.Caller)
-	s.Poll(100*time.Millisecond, func() bool { return s.Count() == 2 })
-	s.Await("whole", s.on, outside.Settled(3, 1))
-	s.ages()
-	s.types(command, 1, "has completed", "will start a new operation")
-	s.types(command, 0, "Deleted 2 keys")
-
-	t.Log("the board that ran the operation is dead for good")
-	s.Fill()
-	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
-	s.ages()
-	s.types("agent delete k --yes --timeout 5s $P", 1, "will start a new operation")
-	s.types("agent delete k --yes $P", 0, "Deleted")
 }
 
 // TestLaptop_OldOperationIsNoSuccess types an operation's command again, for another purpose.

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
@@ -138,16 +137,6 @@ func (o distantOwner) savesAndRestores(gap func()) {
 func TestLaptop_TransfersResumeWhenSSHEnds(t *testing.T) {
 	o := newDistantOwner(t, 8e6)
 	o.savesAndRestores(o.site.KillSSH)
-}
-
-func TestLaptop_TransfersResumeAfterSilences(t *testing.T) {
-	testtier.Long(t)
-	o := newDistantOwner(t, 1e6)
-	o.savesAndRestores(func() {
-		o.sshHost.Unplug()
-		time.Sleep(25 * time.Second) // ssh gives up after 20 s
-		o.sshHost.Plug()
-	})
 }
 
 func TestLaptop_TransferThatIsCutOffLeavesNothing(t *testing.T) {

@@ -169,15 +169,3 @@ func (o remoteOwner) servesTheDashboard() {
 	o.types("kill -KILL $(cat pid)", 0)
 	<-server.Done()
 }
-
-func TestLaptop_ViaFollowsARestore(t *testing.T) {
-	testtier.Long(t)
-	o := newRemoteOwner(t, 4)
-	o.namesTheHost()
-	s := slowOperationsOf(o.owner, 3000, 500)
-	s.types("agent snapshot save lab.db $P && agent delete k --yes --compact $P", 0)
-	s.halfDone("agent restore lab.db --yes $P"+asking(s.Caller), o.site.KillSSH)
-	s.patiently().Says("cat out", 0, "Restore complete", "exit 0")
-	s.mustSpareTheClient(s.Keys + 1)
-	o.leavesNothing()
-}

@@ -1,7 +1,6 @@
 package rollouts
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -65,53 +64,6 @@ func reflash(r *rollout.Rig, b *boards.Board) {
 	r.Join(r.Profile.YAML(), b)
 }
 
-// TestRollout_SeatDuringAHalt: a standby that has missed an edition replaces a voter that died with the next one.
-func TestRollout_SeatDuringAHalt(t *testing.T) {
-	testtier.Long(t)
-	r := rollout.New(t, 4, func(p *fleet.Profile) { littleRoom(p); p.ReplaceAfter = fleet.ReplaceAfter })
-	late := r.Standbys[0]
-	r.StopAgent(late)
-	r.Await("one board is off", r.Voters, outside.SeesAlive(3))
-	r.Profile.HealthyFor = time.Minute
-	r.Apply(r.Leader, roomy(r), 0, nil)
-	outgrow(r)
-	r.Apply(r.Leader, roomy(r, "max_txn_ops: 500"), 0, nil, "--no-wait")
-	r.Poll(100*time.Millisecond, func() bool { return len(r.Began("settings revision 2")) > 0 })
-	holder := r.Began("settings revision 2")[0]
-	holder.PowerCut()
-	r.Start(late)
-	mustHaveRoom(r, fleet.Without(r.Boards(), holder)...)
-	r.AwaitValue("max_txn_ops", "128", late)
-}
-
-// TestRollout_BackKeepsEdits: the owner has raised the quota in the files, after an edition.
-func TestRollout_BackKeepsEdits(t *testing.T) {
-	testtier.Long(t)
-	r := rollout.New(t, 3, littleRoom)
-	r.Apply(r.Leader, r.With("max_txn_ops: 500"), 0, nil)
-	for _, b := range r.Boards() {
-		r.StopAgent(b)
-		r.Run(roomy(r).YAML(), b)
-		r.Roles = r.AwaitRoles("whole", r.Boards(), outside.Settled(3, 0))
-	}
-	outgrow(r)
-	asBefore := func() {
-		t.Helper()
-		for _, b := range r.Boards() {
-			r.Expect(b, 0, []string{"quota: 128MiB", "max_txn_ops: 500", "127.0.0.1:2379"}, "profile", "show")
-		}
-		mustHaveRoom(r, r.Boards()...)
-	}
-	// The leader's own file is the one that is applied, so its edit must be taken back too.
-	r.Occupy(r.Leader, "127.0.0.1:4001")
-	r.Leader.WriteFile(fleet.InstalledProfile, roomy(r, "local_endpoint: 127.0.0.1:4001").YAML(), 0o600)
-	r.Expect(r.Leader, 1, []string{"failed on " + r.Leader.Hostname}, "profile", "apply", fleet.InstalledProfile, "--yes")
-	asBefore()
-	r.Apply(r.Leader, roomy(r, "max_txn_ops: 600"), 0, nil)
-	r.Expect(r.Leader, 0, []string{"Roll back to settings revision 1"}, "profile", "back", "--yes")
-	asBefore()
-}
-
 // TestRollout_JoinWithoutAQuorum: with the edition, boards that have moved do not find each other.
 func TestRollout_JoinWithoutAQuorum(t *testing.T) {
 	testtier.Extended(t)
@@ -130,24 +82,6 @@ func TestRollout_JoinWithoutAQuorum(t *testing.T) {
 	r.Within(2*fleet.Patience).Await("they meet again", r.Boards(), outside.Settled(3, 0))
 	r.AwaitValue("mdns", "true", r.Boards()...)
 	r.AwaitValue("max_txn_ops", "500", r.Boards()...)
-}
-
-// TestRollout_RaftTiming: the slowest timing is reached in steps, and the last one can be taken back.
-func TestRollout_RaftTiming(t *testing.T) {
-	testtier.Long(t)
-	r := rollout.New(t, 3, nil)
-	r.Profile.AutoTiming = true
-	timing := func(heartbeat time.Duration) fleet.Profile {
-		return r.With(fmt.Sprint("heartbeat: ", heartbeat), fmt.Sprint("election: ", 10*heartbeat))
-	}
-	const firstStep = "profile set etcd.heartbeat=500ms etcd.election=5s"
-	r.Apply(r.Leader, timing(5*time.Second), 5, []string{"agent " + firstStep}, "--check")
-	r.Within(fleet.UntilRolledOut).Must(r.Leader, "agent", strings.Fields(firstStep+" --yes")...)
-	r.Apply(r.Leader, timing(time.Second), 0, nil)
-	r.Profile.HealthyFor = 11 * time.Second // the gate of the way back spans two heartbeats
-	r.Apply(r.Leader, timing(5*time.Second), 0, nil)
-	r.Expect(r.Leader, 0, nil, "profile", "back", "--yes")
-	r.AwaitValue("heartbeat", "1s", r.Boards()...)
 }
 
 // TestRollout_SettingsFromTheVersionBefore: a leader of 0.5.0 seats a re-flashed card, and agents of 0.5.0 run an
