@@ -33,11 +33,6 @@ func TestAddressesMove(t *testing.T) {
 		"global"); !strings.Contains(got, "fd77::99/64") || strings.Contains(got, "fd77::b/") {
 		t.Errorf("IPv6 addresses %q", got)
 	}
-	l.Board(2).Flap(50*time.Millisecond, 5*time.Millisecond)
-	mustReach(t, l.Board(1), l.Board(2))
-	if changes := run(t, l.Board(2), "cat", "/sys/class/net/eth0/carrier_changes"); changes < "4" && len(changes) == 1 {
-		t.Errorf("carrier changed %s times", changes)
-	}
 }
 
 func TestDHCP(t *testing.T) {

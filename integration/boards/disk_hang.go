@@ -74,17 +74,6 @@ func (b *Board) resumeDisk() error {
 	return thaw()
 }
 
-// RemountDisk mounts the board's own disk "ro" or "rw". No file on it may be open for writing.
-func (b *Board) RemountDisk(mode string) {
-	b.lab.t.Helper()
-	if _, err := b.loopDevice(); err != nil {
-		b.lab.t.Fatal(err)
-	}
-	if _, stderr, code := b.Exec(context.Background(), "mount", "-o", "remount,"+mode, stateDir); code != 0 {
-		b.lab.t.Fatalf("board %d: remount %s: %s", b.Index, mode, stderr)
-	}
-}
-
 // loopDevice names the board's own disk. It fails if the state directory lies on the host's.
 func (b *Board) loopDevice() (string, error) { return loopDeviceOf(b.init()) }
 

@@ -3,7 +3,6 @@ package boards
 import (
 	"fmt"
 	"strings"
-	"time"
 )
 
 // What befalls a network. What befalls a board's power is in board.go, what befalls its disk in disk.go.
@@ -141,19 +140,6 @@ func (l *Lab) cables(state string) {
 	}
 	if err := l.ip(lines...); err != nil {
 		l.t.Fatal(err)
-	}
-}
-
-// Flap pulls the board's cable and puts it back again and again, every so often, until span is over. It ends plugged.
-func (b *Board) Flap(span, every time.Duration) {
-	b.lab.t.Helper()
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for end := time.Now().Add(span); time.Now().Before(end); {
-		b.Unplug()
-		<-tick.C
-		b.Plug()
-		<-tick.C
 	}
 }
 

@@ -127,16 +127,6 @@ func (p *Process) PID() int {
 	}
 }
 
-// Stall keeps the program from running for a while, as a busy processor does.
-func (p *Process) Stall(d time.Duration) {
-	if pid := p.PID(); pid != 0 {
-		_ = testproc.Stop(pid) // it may have ended
-		time.Sleep(d)
-		_ = syscall.Kill(pid, syscall.SIGCONT)
-		_ = p.cmd.Process.Signal(syscall.SIGCONT) // nsenter stops with its child
-	}
-}
-
 // Suspend sends the program, not its children, SIGSTOP, and waits until it has stopped.
 func (p *Process) Suspend() error {
 	pid := p.PID()

@@ -8,8 +8,3 @@ const UfwDefaults = `for v in '' 6; do
 	ip${v}tables -A INPUT -j ufw$v-before-input
 	ip${v}tables -P INPUT DROP
 done`
-
-// UfwLimitSSH is a shell script with the rules of `ufw limit ssh`, as ufw's backend_iptables.py writes them.
-const UfwLimitSSH = `new='INPUT -p tcp --dport 22 -m conntrack --ctstate NEW -m recent'
-iptables -A $new --set
-iptables -A $new --update --seconds 30 --hitcount 6 -j REJECT`

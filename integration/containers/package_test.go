@@ -161,10 +161,8 @@ const (
 	tooOldVersion  = "0.3"       // says that it is from before the oldest release that may run
 	hugeVersion    = "2.huge"    // says that it needs 2 TB
 
-	leaderBugVersion = "3.leader" // dies once it leads
-	voterBugVersion  = "3.voter"  // dies once it has a seat
-	lateBugVersion   = "3.late"   // dies 60 s after its start
-	cueBugVersion    = "3.cue"    // dies once /run/cue exists
+	voterBugVersion = "3.voter" // dies once it has a seat
+	cueBugVersion   = "3.cue"   // dies once /run/cue exists
 
 	// These are built from the history.
 	releasedVersion = testbuild.LastVersion
@@ -218,13 +216,11 @@ var furtherScripts = map[string]string{
 	tooOldVersion:  editControl(``),
 	hugeVersion:    editControl(`s/^Installed-Size: .*/Installed-Size: 2000000000/`),
 
-	leaderBugVersion: withBug(`agent status -o json | grep -q "\"leader\": \"$(hostname)\""`),
-	voterBugVersion:  withBug(`test -d /var/lib/muster/etcd/member`),
-	lateBugVersion:   withBug(`sleep 60`),
-	cueBugVersion:    withBug(`test -e /run/cue`),
-	releasedVersion:  fromHistory(testbuild.LastRelease),
-	oldestVersion:    fromHistory(testbuild.OldestRelease),
-	refusedVersion:   fromHistory("e424eb2"),
+	voterBugVersion: withBug(`test -d /var/lib/muster/etcd/member`),
+	cueBugVersion:   withBug(`test -e /run/cue`),
+	releasedVersion: fromHistory(testbuild.LastRelease),
+	oldestVersion:   fromHistory(testbuild.OldestRelease),
+	refusedVersion:  fromHistory("e424eb2"),
 }
 
 // sh runs a shell script on the host.

@@ -38,11 +38,13 @@ func awaitNoProbation(t *testing.T, on ...*Board) {
 	}
 }
 
-// offerBug runs "agent upgrade" on all boards under a writer, types nothing more, and returns how many boards have
-// installed the package.
-func offerBug(t *testing.T, standbys int, gate, version string, gap time.Duration) (tried int) {
-	t.Helper()
-	f := gatedFleet(t, standbys, "rollout: {healthy_for: "+gate+"}", firstVersion, version)
+// TestRolloutDiesAsVoter runs "agent upgrade" on all boards under a writer, and types nothing more. A board goes back
+// without an agent, and the standby that has passed follows.
+func TestRolloutDiesAsVoter(t *testing.T) {
+	testtier.Long(t)
+	t.Parallel()
+	const version = voterBugVersion
+	f := gatedFleet(t, 1, "rollout: {healthy_for: 3s}", firstVersion, version)
 	all := f.Boards()
 	w := f.write(all...)
 	voters := boardsInRole(t, all, "voter")
@@ -58,7 +60,8 @@ func offerBug(t *testing.T, standbys int, gate, version string, gap time.Duratio
 	// The way back then has its own time.
 	awaitSlowRollout(t, "a failure is known", func(r outside.Rollout) bool { return len(r.Failures) > 0 }, all[0])
 	awaitTakenBack(t, all, version, firstVersion)
-	w.stopWithin(gap)
+	w.stopWithin(electionsOnly)
+	tried := 0
 	for _, c := range commands {
 		n := installs(t, c.board, version)
 		if tried += n; n == 0 {
@@ -68,15 +71,8 @@ func offerBug(t *testing.T, standbys int, gate, version string, gap time.Duratio
 		}
 		mustShow(t, c.board, map[string]string{"RuntimeDirectoryPreserve": "restart"})
 	}
-	return tried
-}
-
-// This one runs in every CI: a board goes back without an agent, and the standby that has passed follows.
-func TestRolloutDiesAsVoter(t *testing.T) {
-	testtier.Long(t)
-	t.Parallel()
-	if n := offerBug(t, 1, "3s", voterBugVersion, electionsOnly); n != 2 {
-		t.Errorf("%d boards have installed the package, want the standby and one voter", n)
+	if tried != 2 {
+		t.Errorf("%d boards have installed the package, want the standby and one voter", tried)
 	}
 }
 

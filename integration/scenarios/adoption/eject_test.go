@@ -21,10 +21,6 @@ import (
 // A revoked certificate stays refused there. Then the owner follows the printed way back.
 func TestEject_KeepsSafeguards(t *testing.T) {
 	testtier.Long(t)
-	ejectAndReturn(t, false)
-}
-
-func ejectAndReturn(t *testing.T, stopped bool) {
 	f := fleet.New(t, 4)
 	if err := fleet.Build("etcd", "go.etcd.io/etcd/server/v3"); err != nil {
 		t.Fatal(err)
@@ -48,7 +44,7 @@ func ejectAndReturn(t *testing.T, stopped bool) {
 			t.Errorf("eject does not say %q", note)
 		}
 	}
-	b.StartCommand("sh", "-c", `echo $$ >/run/etcd.pid && set -a && . "$0/etcd.env" && exec etcd`, dir)
+	b.StartCommand("sh", "-c", `set -a && . "$0/etcd.env" && exec etcd`, dir)
 	f.Eventually("the stock etcd serves", func(ctx context.Context) error { return fleet.PutOnce(ctx, valid, "app/a") })
 	if err := fleet.Refused(revoked)(t.Context()); err != nil {
 		t.Errorf("the revoked certificate: %v", err)
@@ -59,9 +55,6 @@ func ejectAndReturn(t *testing.T, stopped bool) {
 	asRoot := regexp.MustCompile(`--cacert .*`).FindString(said)
 	f.Must(b, "sh", "-c", "etcdctl --endpoints https://127.0.0.1:2379 "+asRoot+" user list")
 
-	if stopped {
-		f.Must(b, "sh", "-c", `p=$(cat /run/etcd.pid); kill $p; while kill -0 $p 2>/dev/null; do sleep 0.1; done`)
-	}
 	back := regexp.MustCompile(`agent adopt .*`).FindString(said)
 	t.Log(f.Must(b, "sh", "-c", back+" --yes --no-start"))
 	f.Start(b)

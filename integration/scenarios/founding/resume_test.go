@@ -16,28 +16,19 @@ import (
 	"muster/integration/scenarios/internal/firststart"
 )
 
+// TestResume_OneFounderLosesPower cuts the power of board 2 in the middle of its first start, at each of the moments.
 func TestResume_OneFounderLosesPower(t *testing.T) {
-	resume(t, func(f *fleet.Fleet) []*boards.Board {
-		f.Board(2).PowerCut()
-		return f.Pick(2)
-	})
-}
-
-// resume cuts power in the middle of the first start of board 2, at each of the moments. cut returns whose it was.
-func resume(t *testing.T, cut func(*fleet.Fleet) []*boards.Board) {
 	f := fleet.New(t, 3)
 	yaml := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3,
 		Seeds: []string{f.Board(1).Address()}}.YAML()
 	for _, moment := range firststart.Moments {
 		t.Run(moment.Name, func(t *testing.T) {
 			f := f.In(t)
-			before, victims := cutInFirstStart(f, yaml, moment.Seen, cut)
+			before := cutInFirstStart(f, yaml, moment.Seen)
 			b := f.Board(2)
 			id, unborn, born := plannedCluster(f, b), fleet.Exists(b, fleet.Database), fleet.Exists(b, fleet.WAL)
 			t.Logf("power was cut with a database: %v, with a log: %v; cluster %s is planned", unborn, born, id)
-			for _, victim := range victims {
-				f.Start(victim)
-			}
+			f.Start(b)
 			seen := f.Await("the same founding is finished", f.Boards(), outside.Settled(3, 0), outside.OneCluster(id))
 			state := seen[1].Board.State
 			if state != "resume" && (!born || state != "restart") {
@@ -58,23 +49,22 @@ func resume(t *testing.T, cut func(*fleet.Fleet) []*boards.Board) {
 }
 
 // cutInFirstStart founds on empty disks and cuts power as soon as the moment is seen on board 2, again and again until
-// that was in the middle of its first start. It returns where the logs were before, and whose power was cut.
-func cutInFirstStart(f *fleet.Fleet, yaml []byte, moment func(*boards.Board) bool,
-	cut func(*fleet.Fleet) []*boards.Board) (logged []int, victims []*boards.Board) {
+// that was in the middle of its first start. It returns where the logs were before.
+func cutInFirstStart(f *fleet.Fleet, yaml []byte, moment func(*boards.Board) bool) (logged []int) {
 	f.T.Helper()
 	for n := 1; n <= firststart.Attempts; n++ {
 		f.StartOver()
 		before := f.Logged()
 		f.Join(yaml, f.Boards()...)
 		f.Poll(time.Millisecond, func() bool { return moment(f.Board(2)) })
-		victims = cut(f)
+		f.Board(2).PowerCut()
 		if file := f.FirstStart(f.Board(2)); file.UnderWay() {
 			f.T.Logf("attempt %d", n)
-			return before, victims
+			return before
 		}
 	}
 	f.T.Fatalf("the power cut never fell into the first start, in %d attempts", firststart.Attempts)
-	return nil, nil
+	return nil
 }
 
 // plannedCluster computes the cluster ID that follows from the plan in a board's founding.json, as etcd does.

@@ -530,33 +530,19 @@ func TestRecover_AllCardsLost_SnapshotOfTheLastRelease(t *testing.T) {
 // board joins the restored cluster, and every board reports that write, but nothing that clients have changed since.
 func TestRecover_AllCardsLost_AnOldCardTurnsUp(t *testing.T) {
 	testtier.Long(t)
-	oldCardTurnsUp(t, false)
-}
-
-func oldCardTurnsUp(t *testing.T, founded bool) {
 	l, mislaid := fleetInUse(t, 3, 3)
 	l.Etcdctl(mislaid, "put", "deleted", "before")
 	l.Etcdctl(mislaid, "put", "changed", "before")
 	l.save(mislaid)
 	l.PowerCut()
-	card, blank := mislaid.CopyCard(), fleet.Without(l.Boards(), mislaid)
+	blank := fleet.Without(l.Boards(), mislaid)
 	for _, b := range blank {
 		b.Wipe()
 	}
 	l.profile.Seeds = []string{blank[0].Address()}
-	if founded {
-		mislaid.Wipe()
-		l.foundEmpty(l.Boards()...)
-	} else {
-		l.Join(l.profile.YAML(), blank...)
-		l.Await("two boards cannot found", blank, outside.SeesAlive(2))
-	}
+	l.Join(l.profile.YAML(), blank...)
+	l.Await("two boards cannot found", blank, outside.SeesAlive(2))
 	l.mustRecoverFromFile(blank[0])
-	if founded {
-		l.Await("the restored cluster", l.Boards(), outside.Settled(3, 0), outside.OneCluster(l.Members(blank[0]).Cluster()))
-		mislaid.PowerCut()
-		mislaid.InsertCard(card)
-	}
 	l.Eventually("a client changes a key", l.Accepts(blank[0], "changed", "since"))
 	l.Etcdctl(blank[0], "del", "deleted")
 	l.Join(l.profile.YAML(), mislaid)

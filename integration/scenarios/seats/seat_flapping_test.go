@@ -11,13 +11,9 @@ import (
 	"muster/internal/testtier"
 )
 
+// TestSeatFlapping_Power takes the first leader away again and again, each time for far less than replace_after.
 func TestSeatFlapping_Power(t *testing.T) {
 	testtier.Long(t)
-	flap(t, func(b *boards.Board) { boards.Vanish(b) }, func(f *fleet.Fleet, b *boards.Board) { f.Return(b) })
-}
-
-// flap takes the first leader away again and again, each time for far less than replace_after.
-func flap(t *testing.T, off func(*boards.Board), on func(*fleet.Fleet, *boards.Board)) {
 	boards.Require(t, map[string]string{"busybox": "busybox"})
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: time.Hour})
@@ -25,9 +21,9 @@ func flap(t *testing.T, off func(*boards.Board), on func(*fleet.Fleet, *boards.B
 	others, warning := fleet.Without(f.Boards(), weak), diagnosis.Warns("flapping", weak.Hostname)
 	for range 3 {
 		f.Await("no warning yet", f.Boards(), diagnosis.Lacks("flapping"))
-		off(weak)
+		boards.Vanish(weak)
 		f.Await("it is gone", others, outside.SeesAlive(3))
-		on(f, weak)
+		f.Return(weak)
 		f.Await("it is back", f.Boards(), outside.SeesAlive(4), outside.Settled(3, 1))
 	}
 	f.Await("all warn while it is on", f.Boards(), warning)
@@ -38,10 +34,10 @@ func flap(t *testing.T, off func(*boards.Board), on func(*fleet.Fleet, *boards.B
 	diagnosis.Must(f, standby, diagnosis.FindsAt("flapping", weak.Hostname))
 	out, _, _ := standby.Run(t.Context(), "status")
 	t.Log(out)
-	off(weak)
+	boards.Vanish(weak)
 	f.Within(fleet.UntilReplaced).AwaitMembers("the standby has the seat", standby, votersWith(standby))
 	f.MustHaveBeen("seat/flapping", others...)
-	on(f, weak)
+	f.Return(weak)
 	f.Await("it stands by", f.Boards(), outside.Settled(3, 1), outside.MayFail(1), warning)
 	f.AwaitMembers("listed", standby, fleet.ListsOnly(others...))
 	w.Stop()

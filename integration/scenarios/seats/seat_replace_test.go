@@ -59,19 +59,10 @@ func votersWith(b *boards.Board) fleet.MemberCondition {
 	}
 }
 
-// TestSeatReplace_AVoterThatHangs has a voter whose etcd is stopped in the middle of what it does.
+// TestSeatReplace_AVoterThatHangs stops a voter's etcd while its agent gossips. The leader names it, and it loses its
+// seat, but later than a board that nobody sees at all.
 func TestSeatReplace_AVoterThatHangs(t *testing.T) {
 	testtier.Long(t)
-	muted(t, func(_ *fleet.Fleet, b *boards.Board) {
-		for _, pid := range fleet.Etcds(b) {
-			fleet.StopProcess(t, pid)
-		}
-	}, func(*fleet.Fleet, *boards.Board) {})
-}
-
-// muted keeps a voter's etcd from the others, while its agent gossips: the leader names it, and it loses its seat, but
-// later than a board that nobody sees at all.
-func muted(t *testing.T, begin, end func(*fleet.Fleet, *boards.Board)) {
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: fleet.ReplaceAfter})
 	w := f.Write(c.Voters...)
@@ -80,7 +71,9 @@ func muted(t *testing.T, begin, end func(*fleet.Fleet, *boards.Board)) {
 	on := fleet.Without(f.Boards(), quiet)
 	w.Follow(fleet.Without(c.Voters, quiet)...)
 	cut := time.Now()
-	begin(f, quiet)
+	for _, pid := range fleet.Etcds(quiet) {
+		fleet.StopProcess(t, pid)
+	}
 	f.Await("the leader names it", []*boards.Board{c.Leader}, outside.Says(quiet.Hostname))
 	f.AwaitDoctor("which voter does not vote", on, quiet.Hostname)
 	f.Show("before it loses its seat", f.Boards()...)
@@ -94,7 +87,6 @@ func muted(t *testing.T, begin, end func(*fleet.Fleet, *boards.Board)) {
 	f.Await("the others are three voters", on, outside.Settled(3, 0), outside.OneCluster(before.Cluster()))
 	f.AwaitMembers("listed", standby, fleet.ListsOnly(on...), fleet.ClusterIs(before.Cluster()))
 	f.MustHaveBeen("seat/replace", on...)
-	end(f, quiet)
 	f.Await("it stands by", f.Boards(), outside.Settled(3, 1), outside.OneCluster(before.Cluster()))
 	f.Show("at the end", f.Boards()...)
 	w.Stop()
