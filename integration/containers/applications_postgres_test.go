@@ -12,9 +12,7 @@ import (
 	"muster/integration/workload"
 )
 
-const postgresRecipe = "postgresql.md"
-
-// postgres is Patroni with PostgreSQL, as the recipe sets them up.
+// postgres is Patroni with PostgreSQL, as patroniRecipe sets them up.
 type postgres struct {
 	t      *testing.T
 	ledger *workload.Ledger
@@ -22,7 +20,7 @@ type postgres struct {
 }
 
 func installPostgres(t *testing.T, l *workload.Ledger, on []*Board) *postgres {
-	typeOnEach(t, postgresRecipe, "", on...)
+	typeOnEach(t, patroniRecipe, "", on...)
 	return &postgres{t, l, on}
 }
 

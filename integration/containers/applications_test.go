@@ -109,7 +109,7 @@ func TestApplications_AccessControlTurnsOn(t *testing.T) {
 // foundRoutine returns a fleet without applications.
 func foundRoutine(t *testing.T, version string) *routine {
 	r := &routine{t: t, owner: newOwner(t), version: version, ledger: workload.NewLedger(t)}
-	f := New(t, 5, packaged(t, withPackagesOf(t, newest, postgresRecipe)))
+	f := New(t, 5, packaged(t, withPackagesOf(t, newest, patroniRecipe)))
 	r.all = f.Boards()
 	for _, b := range r.all {
 		b.GiveDisk(1024)
@@ -235,7 +235,7 @@ func (r *routine) rotate() {
 
 // issueAgain repeats every "agent cert issue", as a second run of a playbook does.
 func (r *routine) issueAgain() {
-	typeOnEach(r.t, postgresRecipe, "agent cert issue", r.postgres.on...)
+	typeOnEach(r.t, patroniRecipe, "agent cert issue", r.postgres.on...)
 	typeOnEach(r.t, kubernetesRecipe, "agent cert issue", r.kubernetes.on)
 	each(r.t, r.all, func(b *Board) error {
 		if _, err := try(r.t.Context(), b, "sh", "-c", workload.IssueScript); err != nil {

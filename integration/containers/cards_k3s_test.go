@@ -45,7 +45,7 @@ const k3sUnsynced = "/var/lib/rancher/k3s/data/1/bin/k3s /var/lib/rancher/k3s/se
 
 // prepareK3s follows the recipe until the card is prepared, with further flags for "agent init".
 func (o *cardOwner) prepareK3s(flags ...string) {
-	typed := o.commands("k3s")
+	typed := o.commands(k3sSetup)
 	typed[0] = strings.Join(append(typed[:1:1], flags...), " ")
 	o.prepare(typed[:len(typed)-1])
 }
@@ -119,7 +119,7 @@ func TestCardsK3s(t *testing.T) {
 		}
 		mustHide(t, b, token, password)
 	}
-	if got := o.types(o.commands("k3s")[3], "cat kube/kubeconfig"); got != "server: https://"+first.Address()+":6443" {
+	if got := o.types(o.commands(k3sSetup)[3], "cat kube/kubeconfig"); got != "server: https://"+first.Address()+":6443" {
 		t.Errorf("the kubeconfig is %q", got)
 	}
 }

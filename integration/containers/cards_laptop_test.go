@@ -11,8 +11,23 @@ import (
 	"muster/internal/testtier"
 )
 
-// TestCardsFromALaptop takes blank cards without any user through every maintenance task of the recipe, and writes SQL
-// after each.
+const changeASetting = "agent profile set backup.every=1h"
+
+// laptopTasks are what an owner does in the life of a fleet, without a login and without --profile.
+var laptopTasks = []string{
+	changeASetting,
+	"agent upgrade NEW.deb --all",
+	"agent reboot --all",
+	"agent cert issue web --role app/:rw --out ~/pg/web",
+	"agent rotate",
+	"agent cert issue web --out ~/pg/web",
+	"agent rotate --finish",
+	"agent expel BOARD",
+	"agent recover --gone BOARD --gone BOARD",
+	"agent forget BOARD BOARD",
+}
+
+// TestCardsFromALaptop takes blank cards without any user through every maintenance task, and writes SQL after each.
 func TestCardsFromALaptop(t *testing.T) {
 	testtier.Extended(t)
 	o := newCardOwner(t, 4)
@@ -29,7 +44,7 @@ func TestCardsFromALaptop(t *testing.T) {
 	db.add("after the setup", 3)
 	db.awaitListed(o.boards)
 	o.status()
-	for _, command := range slices.Concat(o.commands("Check the fleet"), o.commands("Clients")) {
+	for _, command := range slices.Concat(o.commands("Health"), o.commands("Clients")) {
 		o.runsCommand(command)
 	}
 
@@ -44,7 +59,7 @@ func TestCardsFromALaptop(t *testing.T) {
 		left = slices.Delete(left, i, i+1)
 		return name
 	}
-	for _, command := range o.commands("From the laptop") {
+	for _, command := range laptopTasks {
 		s := o.status()
 		switch {
 		case strings.Contains(command, "agent expel"):
@@ -65,13 +80,8 @@ func TestCardsFromALaptop(t *testing.T) {
 			o.awaitStatus("PostgreSQL has no primary")
 			command = strings.Replace(command, "BOARD BOARD", strings.Join(gone, " "), 1)
 		}
-		task := strings.HasPrefix(command, "agent ")
-		if strings.Contains(command, "--profile") {
-			t.Errorf("the recipe needs --profile: %s", command)
-		}
-		if task && !strings.Contains(command, "cert issue") && !strings.Contains(command, "agent forget") {
-			agent, _, _ := strings.Cut(command, " && ")
-			command = strings.Replace(command, agent, agent+" --yes", 1)
+		if !strings.Contains(command, "cert issue") && !strings.Contains(command, "agent forget") {
+			command += " --yes"
 		}
 		if strings.Contains(command, "agent reboot --all") {
 			for _, b := range left {
@@ -82,7 +92,7 @@ func TestCardsFromALaptop(t *testing.T) {
 		if strings.Contains(command, "agent expel") {
 			db.awaitNewPassword(password)
 		}
-		if task && !strings.Contains(command, "agent recover") {
+		if !strings.Contains(command, "agent recover") {
 			db.add("after "+strings.Join(strings.Fields(command)[1:3], " "), len(left)-1)
 		}
 	}

@@ -16,9 +16,12 @@ import (
 )
 
 const (
-	cardsRecipe = "cards.md"
-	// cardsSetup is the section that leads from the sources to the first table.
+	postgresRecipe = "postgresql.md"
+	k3sRecipe      = "k3s.md"
+	// cardsSetup is the section that leads from the release's archive to the first table.
 	cardsSetup = "Set up PostgreSQL"
+	// k3sSetup is the section that leads to the kubeconfig.
+	k3sSetup = "Set up k3s"
 	// cardReader is where the laptop mounts a card's boot partition.
 	cardReader = "/media/owner/bootfs/"
 	// setupLimit is for several boards that install an application at once.
@@ -47,20 +50,22 @@ type cardOwner struct {
 	exports string
 }
 
-// newCardOwner has n boards that are off, and a laptop on which `make build deb` and `sudo make install` have run.
+// setupPages returns the pages of the applications that Muster sets up, as one text.
+func setupPages(t *testing.T) string {
+	t.Helper()
+	return readRecipe(t, postgresRecipe) + readRecipe(t, k3sRecipe)
+}
+
+// newCardOwner has n boards that are off, and a laptop on which agent is installed.
 func newCardOwner(t *testing.T, n int) cardOwner { return newCardOwnerOn(t, n, stockSystem) }
 
 // newCardOwnerOn is for boards with another image.
 func newCardOwnerOn(t *testing.T, n int, system debian) cardOwner {
 	boards.Require(t, Needed())
-	recipe, err := os.ReadFile(filepath.Join(recipesDir, cardsRecipe))
-	if err != nil {
-		t.Fatal(err)
-	}
 	f := New(t, n+1, Image{over: system})
 	o := cardOwner{t: t, fleet: f, laptop: f.Board(n + 1), boards: f.Boards()[:n], recipe: strings.NewReplacer(
 		"arm64", runtime.GOARCH, "amd64", runtime.GOARCH, "--boards 4", fmt.Sprint("--boards ", n),
-		"$ agent init", "$ agent init --no-passphrase", "$ agent card", "$ "+cardCommand+" --yes").Replace(string(recipe))}
+		"$ agent init", "$ agent init --no-passphrase", "$ agent card", "$ "+cardCommand+" --yes").Replace(setupPages(t))}
 	t.Cleanup(func() { showPrograms(t, o.boards) })
 	o.laptop.Flash(Image{over: laptopSystem})
 	for _, kind := range []string{"card", "linux"} {
@@ -81,10 +86,10 @@ func newCardOwnerOn(t *testing.T, n int, system debian) cardOwner {
 	return o
 }
 
-// commands returns the commands of a section, except for make, whose results the laptop already has.
+// commands returns the commands of a section, except for those that install agent, which the laptop already has.
 func (o cardOwner) commands(section string) (list []string) {
 	for _, command := range steps(o.recipe, section) {
-		if !strings.HasPrefix(strings.TrimPrefix(command.command, "sudo "), "make ") {
+		if !strings.Contains(command.command, "muster_VERSION_") {
 			list = append(list, command.command)
 		}
 	}

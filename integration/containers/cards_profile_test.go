@@ -20,14 +20,10 @@ func TestCardsProfile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	recipe, err := os.ReadFile(filepath.Join(recipesDir, cardsRecipe))
-	if err != nil {
-		t.Fatal(err)
-	}
-	o := cardOwner{recipe: strings.ReplaceAll(string(recipe), "$ agent init", "$ agent init --no-passphrase")}
+	o := cardOwner{recipe: strings.ReplaceAll(setupPages(t), "$ agent init", "$ agent init --no-passphrase")}
 	for name, c := range map[string]struct{ typed, want []string }{
 		"PostgreSQL": {o.commands(cardsSetup)[:1], []string{":8008/read-only"}},
-		"k3s":        {o.commands("k3s")[:1], []string{"checks: []", "gossip_port: 7947"}},
+		"k3s":        {o.commands(k3sSetup)[:1], []string{"checks: []", "gossip_port: 7947"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			home, bin := t.TempDir(), t.TempDir()
@@ -47,8 +43,8 @@ func TestCardsProfile(t *testing.T) {
 			}
 			types(true, c.typed...)
 
-			// The recipe's setting is accepted, and the command then fails only because there are no boards.
-			types(true, "code=0", "MUSTER_PROFILE=$(echo */muster.yaml) "+o.commands("Change a setting")[0]+
+			// A setting is accepted, and the command then fails only because there are no boards.
+			types(true, "code=0", "MUSTER_PROFILE=$(echo */muster.yaml) "+changeASetting+
 				" --yes --board 127.0.0.1 || code=$?", "test $code = 3")
 
 			types(true, "sha256sum */muster.yaml* .config/muster/* >sums")

@@ -72,11 +72,7 @@ func putKubernetes(t *testing.T, on ...*Board) {
 // program is the one that is printed in a recipe.
 func program(t *testing.T, name, language string) []byte {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(recipesDir, name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	found := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindSubmatch(text)
+	found := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindSubmatch([]byte(readRecipe(t, name)))
 	if found == nil {
 		t.Fatalf("%s has no program in %s", name, language)
 	}

@@ -137,11 +137,7 @@ func mustRecoverFromS3(t *testing.T, f *Fleet, profile []byte, key string) {
 	// The first board stands in for the reader's own computer.
 	first.WriteFile("/root/lab.key", []byte(key), 0o600)
 	first.WriteFile("/root/rclone.conf", []byte(readerConfig), 0o600)
-	text, err := os.ReadFile(filepath.Join(recipesDir, s3Recipe))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, o := range steps(string(text), afterLoss) {
+	for _, o := range steps(readRecipe(t, s3Recipe), afterLoss) {
 		command := "umask 022; export RCLONE_CONFIG=/root/rclone.conf\n" + o.command
 		if err := obey(t.Context(), first, "/root", command); err != nil {
 			t.Fatal(err)

@@ -18,6 +18,8 @@ import (
 
 const (
 	recipesDir = "../../docs/recipes"
+	// patroniRecipe is in testdata, because the manual has only the lines that connect a Patroni of one's own.
+	patroniRecipe = "patroni.md"
 	// takeOver is the longest that a program may need to work again. Patroni waits half a minute for a primary that is
 	// gone before another board takes over.
 	takeOver = 3 * time.Minute
@@ -28,7 +30,7 @@ type works func(ctx context.Context, f *Fleet, up []*Board) error
 
 // recipes are the texts, each with what shows that its program works.
 var recipes = map[string]works{
-	"postgresql.md":  writesToPostgreSQL,
+	patroniRecipe:    writesToPostgreSQL,
 	"kubernetes.md":  keepsObjects,
 	coreDNSRecipe:    servesNames,
 	containersRecipe: writesFromContainers,
@@ -36,7 +38,7 @@ var recipes = map[string]works{
 	s3Recipe:         exportsToS3,
 	"go.md":          hasOneWorker("go-worker"),
 	"python.md":      hasOneWorker("python-worker"),
-	"k3s.md":         namesTheDatastore,
+	k3sRecipe:        namesTheDatastore,
 }
 
 // onOwnFleet are the recipes that need other boards than the three of tryRecipes.
@@ -48,7 +50,7 @@ var onOwnFleet = map[string]func(*testing.T, Suite){
 }
 
 // triedElsewhere are the recipes with a test of their own.
-var triedElsewhere = []string{cardsRecipe}
+var triedElsewhere = []string{postgresRecipe}
 
 // TestEveryRecipeIsTried needs no boards.
 func TestEveryRecipeIsTried(t *testing.T) {
@@ -56,12 +58,13 @@ func TestEveryRecipeIsTried(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var names []string
+	names := []string{patroniRecipe}
 	for _, text := range texts {
 		if name := filepath.Base(text); name != "README.md" && !slices.Contains(triedElsewhere, name) {
 			names = append(names, name)
 		}
 	}
+	slices.Sort(names)
 	tried := slices.AppendSeq(slices.Collect(maps.Keys(recipes)), maps.Keys(onOwnFleet))
 	if slices.Sort(tried); !slices.Equal(names, tried) {
 		t.Errorf("the recipes are %v, tried are %v", names, tried)
@@ -73,18 +76,46 @@ func TestEveryRecipeIsTried(t *testing.T) {
 	}
 }
 
-func recipeCommands(t *testing.T, name string) []command {
+// TestOwnPatroniIsTried needs no boards. It ties the manual's few lines to the setup that the tests type.
+func TestOwnPatroniIsTried(t *testing.T) {
+	documented := steps(readRecipe(t, postgresRecipe), "A Patroni of your own")
+	if len(documented) == 0 {
+		t.Fatalf("%s has no commands for a Patroni of one's own", postgresRecipe)
+	}
+	typed := recipeCommands(t, patroniRecipe)
+	for _, want := range documented {
+		if !slices.ContainsFunc(typed, func(o command) bool { return strings.Contains(o.command, want.command) }) {
+			t.Errorf("%s lacks %s", patroniRecipe, want.command)
+		}
+	}
+}
+
+func readRecipe(t *testing.T, name string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(recipesDir, name))
+	dir := recipesDir
+	if name == patroniRecipe {
+		dir = "testdata"
+	}
+	text, err := os.ReadFile(filepath.Join(dir, name))
 	if err != nil {
 		t.Fatal(err)
 	}
-	title, _, _ := strings.Cut(strings.TrimPrefix(string(text), "# "), "\n")
-	setup, _, _ := strings.Cut(string(text), "\n## "+afterLoss)
+	return string(text)
+}
+
+// recipeCommands returns the commands that set a recipe's program up on a fleet that already runs.
+func recipeCommands(t *testing.T, name string) []command {
+	t.Helper()
+	text := readRecipe(t, name)
+	section, _, _ := strings.Cut(strings.TrimPrefix(text, "# "), "\n")
+	if name == k3sRecipe {
+		section = "A k3s of your own" // TestCardsK3s follows the rest
+	}
+	setup, _, _ := strings.Cut(text, "\n## "+afterLoss)
 	setup = strings.ReplaceAll(setup, exampleEndpoint, "http://"+s3Address)
 	setup = strings.ReplaceAll(setup, exampleWebhook, "http://"+webhookAddress)
 	setup = strings.ReplaceAll(setup, exampleNameServer, boards.Switch)
-	return steps(setup, title)
+	return steps(setup, section)
 }
 
 // TestRecipes types the recipes on three boards, with the programs that they are about, and takes the boards through

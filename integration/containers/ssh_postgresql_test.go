@@ -2,8 +2,6 @@ package containers
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -14,11 +12,8 @@ import (
 // TestInstallPostgreSQLOverSSH follows the recipe on running boards, which have neither cloud-init nor Python.
 func TestInstallPostgreSQLOverSSH(t *testing.T) {
 	testtier.Extended(t)
-	text, err := os.ReadFile(filepath.Join(recipesDir, cardsRecipe))
-	if err != nil {
-		t.Fatal(err)
-	}
-	recipe := strings.NewReplacer("--boards 4", "--boards 2 --no-passphrase", " pi3 pi4", "").Replace(string(text))
+	recipe := strings.NewReplacer("--boards 4", "--boards 2 --no-passphrase", " pi3 pi4", "").
+		Replace(readRecipe(t, postgresRecipe))
 	o := newSSHOwner(t, 2)
 	servePostgreSQL(t, o.lab, sshSystem)
 	for _, b := range append(o.boards[:2:2], o.laptop) {

@@ -5,7 +5,7 @@ import "strings"
 // OfPostgreSQL reports whether the warning with that ID is about the database that Muster has set up.
 func OfPostgreSQL(id string) bool { return strings.HasPrefix(id, "postgresql/") }
 
-const seePostgreSQL = ": see [Health](../recipes/cards.md#health)"
+const seePostgreSQL = ": see [Health](../recipes/postgresql.md#health)"
 
 // Problems of the PostgreSQL that Muster sets up. Every board derives all but the last from the boards' reports.
 var (
@@ -50,7 +50,7 @@ var (
 			"[or there] or move the primary to another board with `agent reboot`"})
 	DatabaseFull = warning(Kind{ID: "postgresql/full", Grade: Broken, Scope: OfCluster,
 		Brief:   "PostgreSQL refuses writes, because a disk is nearly full",
-		Meaning: "PostgreSQL refuses ordinary writes, because the disk of one of its boards is [nearly full](../recipes/cards.md#full-disks)",
+		Meaning: "PostgreSQL refuses ordinary writes, because the disk of one of its boards is [nearly full](../recipes/postgresql.md#full-disks)",
 		Remedy: "[discard] drop or truncate a table that you can spare, and writes resume automatically: " +
 			"psql 'service=main user=muster_repair dbname=postgres' -c 'DROP TABLE NAME'"})
 	OneDiskFull = cause("postgresql/one-disk", "[space] other boards have room, so free space on that board, or switch "+
@@ -76,12 +76,12 @@ var (
 		"set that board up again on another SD card, with `agent card` and the same image as the primary")
 	DatabaseSpace = warning(Kind{ID: "postgresql/space", Grade: Weak, Scope: OfCluster,
 		Brief:   "the disk of PostgreSQL is running low",
-		Meaning: "a board with PostgreSQL is [running out of disk space](../recipes/cards.md#full-disks)",
+		Meaning: "a board with PostgreSQL is [running out of disk space](../recipes/postgresql.md#full-disks)",
 		Remedy: "[space] make the database smaller\n" +
 			"[if or] if the status lists a synchronous replica, you can move the boards to larger SD cards, one at a time"})
 	DatabasePassword = warning(Kind{ID: "postgresql/password", Grade: Weak, Scope: OfCluster,
 		Brief:   "PostgreSQL's superuser does not have the password that the boards use",
-		Meaning: "the password of the role postgres was changed in the database, but [not on the boards](../recipes/cards.md#updates-and-your-own-edits)",
+		Meaning: "the password of the role postgres was changed in the database, but [not on the boards](../recipes/postgresql.md#updates-and-your-own-edits)",
 		Remedy: "in psql, use \\password postgres to set it back to the one that " +
 			"`agent etcdctl get /cards/postgresql/superuser` prints\n" +
 			"[if or console] to keep your password, put it into /etc/patroni/config.yml on the primary"})
@@ -91,6 +91,6 @@ var (
 
 	DumpOverdue = warning(Kind{ID: "postgresql/dump", Grade: Weak,
 		Brief:   "this board has not saved a dump of PostgreSQL for more than two days",
-		Meaning: "this board has not saved a [dump of PostgreSQL](../recipes/cards.md#backups) for more than two days",
+		Meaning: "this board has not saved a [dump of PostgreSQL](../recipes/postgresql.md#backups) for more than two days",
 		Remedy:  "run `agent etcdctl get --prefix /cards/postgresql/dumps/` to see every board's last attempt"})
 )

@@ -12,7 +12,7 @@ var (
 	DumpExportsExpected = cause("dump/export", "[if] if a timer or a script runs the exports, check it on the computer "+
 		"where it runs\n[if or] if you exported by hand, or no longer want regular exports, run `agent postgresql dump --stop`")
 	NoPostgreSQL = cause("dump/no-postgresql", "[if] if other boards have PostgreSQL, send the command to one of them\n"+
-		"[if or] to set it up, see docs/recipes/cards.md")
+		"[if or] to set it up, see docs/recipes/postgresql.md")
 )
 
 // Problems of the load of a dump.

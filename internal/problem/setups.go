@@ -8,11 +8,11 @@ const readProgress = "run `agent etcdctl get --prefix /cards/progress/` to see t
 var (
 	SetupStopped = warning(Kind{ID: "setup/stopped", Grade: Weak,
 		Brief:   "the application's setup has stopped on this board",
-		Meaning: "the [application's setup](../recipes/cards.md) cannot continue on this board. The warning says why, and what to do",
+		Meaning: "the [application's setup](../recipes/postgresql.md) cannot continue on this board. The warning says why, and what to do",
 		Remedy:  readProgress})
 	SetupFailing = warning(Kind{ID: "setup/failing", Grade: Weak,
 		Brief:   "the application's setup keeps failing on this board",
-		Meaning: "a step of the [application's setup](../recipes/cards.md) keeps failing. The warning has the last error",
+		Meaning: "a step of the [application's setup](../recipes/postgresql.md) keeps failing. The warning has the last error",
 		Remedy:  readProgress + "\nfix the cause of the error. The board retries automatically"})
 	SetupEdited = warning(Kind{ID: "setup/edited", Grade: Weak,
 		Brief:   "scripts that were edited on this board no longer run",

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	manual = "docs/recipes/cards.md"
+	manual = "docs/recipes/postgresql.md"
 	readIt = `See "Read a database that was kept" in ` + manual
 )
 

@@ -11,7 +11,7 @@ import (
 	"muster/internal/plain"
 )
 
-// The rates are rounded down from docs/reference/performance.md. That of a recovery leaves time to unpack a snapshot.
+// The rates are rounded down from integration/bench/README.md. That of a recovery leaves time to unpack a snapshot.
 const (
 	RestoredPerMinute       = 200_000
 	DeletedPerMinute        = 1_000_000
