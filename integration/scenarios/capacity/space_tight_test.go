@@ -71,7 +71,7 @@ func TestSpaceTight_GreedyWriters(t *testing.T) {
 	}
 }
 
-// TestSpaceTight_GreedyWritersOnSlowCards is a scenario of its own, so that `make speed` runs nothing beside it.
+// TestSpaceTight_GreedyWritersOnSlowCards is a scenario of its own, so that nothing runs beside it while it is timed.
 func TestSpaceTight_GreedyWritersOnSlowCards(t *testing.T) {
 	testtier.Extended(t)
 	greedyWriters{boards: 3, voters: 3, card: 3_000_000, quotas: 2}.run(t, leaseAmongLargeValues(testtier.Timed(t)))
