@@ -296,7 +296,7 @@ func TestExplainTellsWhatTheDecisionRestsOn(t *testing.T) {
 	at := loopback(t, 1)
 	r := startAgent(t, t.TempDir(), "one", at[0], loopbackProfile(t, 3, 3, at[0]))
 	r.status(t, "waiting", inState("found/waiting"))
-	e, err := r.client.Explain(t.Context())
+	e, err := r.client.Ask(t.Context(), control.GetExplanation)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -344,7 +344,7 @@ func TestDumpOfARunningAgentDecidesTheSame(t *testing.T) {
 	at := loopback(t, 1)[0]
 	r := startAgent(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
 	status := r.status(t, "it waits for the others", inState("found/waiting"))
-	dump, err := r.client.State(t.Context())
+	dump, err := r.client.Ask(t.Context(), control.GetState)
 	if err != nil {
 		t.Fatal(err)
 	}

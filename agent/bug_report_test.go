@@ -36,7 +36,7 @@ func TestBugReportShowsALeakedGoroutine(t *testing.T) {
 	at := loopback(t, 1)[0]
 	one := startAgent(t, t.TempDir(), "one", at, loopbackProfile(t, 5, 3, at))
 	one.status(t, "runs", func(control.Status) bool { return true })
-	d, err := one.client.Dossier(t.Context(), boardID("one"))
+	d, err := one.client.Call(t.Context(), control.GetDossier, boardID("one"))
 	if err != nil || !strings.Contains(d.GoroutineLeaks, t.Name()) {
 		t.Errorf("%v; the leaks are: %s", err, d.GoroutineLeaks)
 	}
@@ -57,6 +57,6 @@ func largeBugReport(t *testing.T, text func() string) (d control.Dossier, eventB
 	one := startAgent(t, t.TempDir(), "one", at[0], profile)
 	startAgent(t, dir, "two", at[1], profile)
 	one.status(t, "has met the other", func(s control.Status) bool { return len(s.Boards) == 2 })
-	d, err = one.client.Dossier(t.Context(), boardID("two"))
+	d, err = one.client.Call(t.Context(), control.GetDossier, boardID("two"))
 	return d, len(events), err
 }

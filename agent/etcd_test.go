@@ -141,7 +141,7 @@ func TestKilledEtcdComesBack(t *testing.T) {
 	}
 	// A status request would query the cluster and return too late.
 	eventually(t, "the end is told", func() bool {
-		e, err := r.client.Explain(t.Context())
+		e, err := r.client.Ask(t.Context(), control.GetExplanation)
 		return err == nil && strings.Contains(e.Why, "etcd exited unexpectedly once")
 	})
 	after := r.status(t, "back", healthy)

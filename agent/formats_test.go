@@ -55,7 +55,7 @@ func TestNewerFileHoldsTheBoardAndNothingChanges(t *testing.T) {
 				strings.Contains(s.Board.Why+s.Board.Hint+r.log.String(), "damaged") {
 				t.Errorf("%+v", s.Board)
 			}
-			if err := r.client.Yield(t.Context()); !errors.Is(err, control.ErrRefused) {
+			if err := r.client.Command(t.Context(), control.Yield); !errors.Is(err, control.ErrRefused) {
 				t.Errorf("a request is answered with %v", err)
 			}
 			if err := r.stop(); err != nil {
@@ -98,7 +98,7 @@ func TestBoardThatStandsStillRestartsByRequest(t *testing.T) {
 		put(t, filepath.Join(dir, "state", "board.json"), text)
 		r := startAgent(t, dir, "one", loopback(t, 1)[0], "")
 		before := r.status(t, "it says so", inState(state))
-		if err := r.client.Restart(t.Context()); err != nil {
+		if err := r.client.Send(t.Context(), control.Restart, control.RestartRequest{}); err != nil {
 			t.Fatalf("%s: %v", state, err)
 		}
 		r.status(t, "restarted", func(s control.Status) bool { return s.Board.AgentRun != before.Board.AgentRun })

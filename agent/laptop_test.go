@@ -46,7 +46,7 @@ func TestLaptopLeavesABoardItsOwn(t *testing.T) {
 	}
 	ctx, ignore := t.Context(), func(control.Difference) {}
 
-	_, err = laptop.IssueCertificate(ctx, control.Application{Name: "web"})
+	_, err = laptop.Call(ctx, control.IssueCertificate, control.Application{Name: "web"})
 	refused("a kept certificate", err, problem.RemoteKept)
 	_, err = laptop.Restore(ctx, control.Restoring{From: entry, Check: true}, ignore)
 	refused("the archive", err, problem.RemoteOwnData)

@@ -157,7 +157,7 @@ func TestBoardAtItsLocalEndpoint(t *testing.T) {
 	r.status(t, "a cluster of one", func(s control.Status) bool {
 		return s.Board.State == "found/agreed" && *s.Cluster.Quorum
 	})
-	a, err := r.client.Access(t.Context())
+	a, err := r.client.Ask(t.Context(), control.GetAccess)
 	if err != nil || !slices.Equal(a.Endpoints, []string{"https://" + netip.AddrPortFrom(at, 2379).String()}) {
 		t.Errorf("endpoints %q, %v", a.Endpoints, err)
 	}

@@ -317,8 +317,8 @@ func (a *Agent) recoverByProfile(ctx context.Context) {
 			"surviving data), because the profile sets `heal.recover: proven`. Run `agent status` to follow it")
 	}
 	go func() {
-		if _, refusal, err := a.server.Recover(ctx, control.Recovery{}); first && (refusal != "" || err != nil) {
-			a.board.log.Warn().AnErr("error", err).Str("refusal", refusal).Msg("automatic recovery cannot start yet. " +
+		if _, err := a.server.Recover(ctx, control.Recovery{}); first && err != nil {
+			a.board.log.Warn().AnErr("error", err).Msg("automatic recovery cannot start yet. " +
 				"The agent retries every minute. If the cluster stays down, run `agent status`")
 		}
 	}()

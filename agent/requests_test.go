@@ -33,8 +33,8 @@ func TestRequestsThatWouldCostTheClusterAreRefused(t *testing.T) {
 	r := startAgent(t, t.TempDir(), "one", at[0], loopbackProfile(t, 1, 1, at[0]))
 	voter := func(s control.Status) bool { return *s.Cluster.Quorum && s.Board.Role == "voter" }
 	before := r.status(t, "a cluster of one", voter)
-	refused(t, "leave", r.client.Leave(t.Context()), "the only voter")
-	refused(t, "yield", r.client.Yield(t.Context()), "agent leave")
+	refused(t, "leave", r.client.Command(t.Context(), control.Leave), "the only voter")
+	refused(t, "yield", r.client.Command(t.Context(), control.Yield), "agent leave")
 
 	after := r.status(t, "a cluster of one", voter)
 	if after.Board.Life != before.Board.Life || *after.Cluster.ID != *before.Cluster.ID ||
@@ -47,22 +47,22 @@ func TestEmptyBoardLeavesUntilItIsRestarted(t *testing.T) {
 	at, dir := loopback(t, 1), t.TempDir()
 	r := startAgent(t, dir, "one", at[0], "")
 	r.status(t, "idle", inState("idle/no-profile"))
-	refused(t, "leave", r.client.Leave(t.Context()), "no profile")
-	refused(t, "yield", r.client.Yield(t.Context()), "no profile")
+	refused(t, "leave", r.client.Command(t.Context(), control.Leave), "no profile")
+	refused(t, "yield", r.client.Command(t.Context(), control.Yield), "no profile")
 	profile := loopbackProfile(t, 3, 3, at[0])
 	if _, err := placing.FromFile(r.config.ConfigDir, r.config.StateDir, profile); err != nil {
 		t.Fatal(err)
 	}
 	before := r.status(t, "waiting", inState("found/waiting"))
-	refused(t, "yield", r.client.Yield(t.Context()), "no data")
+	refused(t, "yield", r.client.Command(t.Context(), control.Yield), "no data")
 
-	if err := r.client.Leave(t.Context()); err != nil {
+	if err := r.client.Command(t.Context(), control.Leave); err != nil {
 		t.Fatal(err)
 	}
 	left := r.status(t, "gone", func(s control.Status) bool {
 		return s.Board.State == "leave" && s.Board.Life != before.Board.Life
 	})
-	if err := r.client.Leave(t.Context()); err != nil {
+	if err := r.client.Command(t.Context(), control.Leave); err != nil {
 		t.Errorf("once more: %v", err)
 	}
 	if err := r.stop(); err != nil {
@@ -73,12 +73,12 @@ func TestEmptyBoardLeavesUntilItIsRestarted(t *testing.T) {
 		wholefile.Exists(s.Path("archive")) {
 		t.Errorf("%+v", b)
 	}
-	if err := r.client.Leave(t.Context()); !errors.Is(err, control.ErrNoAgent) {
+	if err := r.client.Command(t.Context(), control.Leave); !errors.Is(err, control.ErrNoAgent) {
 		t.Errorf("with no agent: %v", err)
 	}
 	again := startAgent(t, dir, "one", at[0], "")
 	again.status(t, "still out: a start says nothing", inState("leave"))
-	if err := again.client.Join(t.Context()); err != nil {
+	if err := again.client.Command(t.Context(), control.Join); err != nil {
 		t.Fatal(err)
 	}
 	again.status(t, "back among the waiting", inState("found/waiting"))
@@ -112,7 +112,7 @@ func TestRequestIsJudgedByTheLoop(t *testing.T) {
 	a.board.state.Disk.State = bootstrap.DiskEmpty
 	taken := make(chan struct{})
 	go func() { a.handleRequest(<-a.server.Requests); close(taken) }()
-	if _, err := a.server.Request(t.Context(), bootstrap.RequestYield); !errors.Is(err, control.ErrRefused) ||
+	if err := a.server.Request(t.Context(), bootstrap.RequestYield); !errors.Is(err, control.ErrRefused) ||
 		a.requests.Request != "" {
 		t.Errorf("%v, request %q", err, a.requests.Request)
 	}
@@ -121,14 +121,14 @@ func TestRequestIsJudgedByTheLoop(t *testing.T) {
 	a.board.state.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Born: true}
 	taken = make(chan struct{})
 	go func() { a.handleRequest(<-a.server.Requests); close(taken) }()
-	why, err := a.server.Request(t.Context(), bootstrap.RequestYield)
+	err := a.server.Request(t.Context(), bootstrap.RequestYield)
 	<-taken
-	if err != nil || why != "" || a.requests.Request != bootstrap.RequestYield || time.Since(a.requests.At) > time.Minute {
-		t.Errorf("%q, %v, request %q of %v", why, err, a.requests.Request, a.requests.At)
+	if err != nil || a.requests.Request != bootstrap.RequestYield || time.Since(a.requests.At) > time.Minute {
+		t.Errorf("%v, request %q of %v", err, a.requests.Request, a.requests.At)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := a.server.Request(ctx, bootstrap.RequestYield); !errors.Is(err, context.Canceled) {
+	if err := a.server.Request(ctx, bootstrap.RequestYield); !errors.Is(err, context.Canceled) {
 		t.Errorf("while the loop is gone: %v", err)
 	}
 }
@@ -183,7 +183,7 @@ func TestLoneFencedClusterCanBeYielded(t *testing.T) {
 	if !strings.Contains(s.Board.Why, "writes are blocked") || !strings.Contains(s.Board.Hint, "agent yield") {
 		t.Errorf("%q, hint %q", s.Board.Why, s.Board.Hint)
 	}
-	if err := r.client.Yield(t.Context()); err != nil {
+	if err := r.client.Command(t.Context(), control.Yield); err != nil {
 		t.Fatalf("its hint is %q, and the answer is %v", s.Board.Hint, err)
 	}
 	r.status(t, "an empty board", func(s control.Status) bool { return s.Board.Life != before.Board.Life })

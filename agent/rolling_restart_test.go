@@ -39,7 +39,7 @@ func TestRestartAsked_AllAtOnce(t *testing.T) {
 		before[r.config.Name], leader = s.Board.AgentSince, *s.Cluster.Leader
 	}
 	for _, r := range fleet {
-		if err := r.client.Restart(t.Context()); err != nil {
+		if err := r.client.Send(t.Context(), control.Restart, control.RestartRequest{}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -22,7 +22,7 @@ func TestDamagedBoardFileIsTold(t *testing.T) {
 	if !s.Board.Holding || !strings.Contains(s.Board.Why, file) || s.Board.Hint == "" {
 		t.Errorf("%+v", s.Board)
 	}
-	if err := r.client.Leave(t.Context()); !errors.Is(err, control.ErrRefused) {
+	if err := r.client.Command(t.Context(), control.Leave); !errors.Is(err, control.ErrRefused) {
 		t.Errorf("a request is answered with %v", err)
 	}
 	if b, err := os.ReadFile(file); err != nil || string(b) != `{"id": "ha` {

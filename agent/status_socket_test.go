@@ -98,7 +98,7 @@ func TestStatusSocketShowsNoQueryOfACheck(t *testing.T) {
 			t.Errorf("%s: %s", path, text)
 		}
 	}
-	if got, err := r.client.Reports(t.Context()); err != nil || !strings.Contains(got.Boards[0].Settings["rollout.checks"], url) {
+	if got, err := r.client.Ask(t.Context(), control.GetReports); err != nil || !strings.Contains(got.Boards[0].Settings["rollout.checks"], url) {
 		t.Errorf("`agent profile apply` would compare with %+v, %v", got.Boards, err)
 	}
 }

@@ -1,10 +1,5 @@
 package control
 
-import (
-	"context"
-	"net/http"
-)
-
 // AccessChoice is the owner's last `agent access on`, `etcdctl auth enable` or `agent access off`. A running cluster has
 // that choice in its data. The boards also keep it themselves, because a recovery may use data from before it. The zero
 // value means that the owner has never chosen.
@@ -60,18 +55,4 @@ type Switched struct {
 type AccessAudit struct {
 	Admins  []string `json:"admins,omitempty"`  // their users have the role root
 	Missing []string `json:"missing,omitempty"` // access control is on, and they have no user
-}
-
-// Users lists the etcd users and their permissions.
-func (c *Client) Users(ctx context.Context) (Users, error) {
-	return call[Users](ctx, c, http.MethodGet, usersPath, nil)
-}
-
-// SwitchAccess turns etcd's access control on or off. The error wraps ErrRefused if the fleet does not use TLS.
-func (c *Client) SwitchAccess(ctx context.Context, on bool) (Switched, error) {
-	method := http.MethodDelete
-	if on {
-		method = http.MethodPut
-	}
-	return call[Switched](ctx, c, method, controlledPath, nil)
 }

@@ -1,11 +1,6 @@
 package control
 
-import (
-	"context"
-	"encoding/json"
-	"net/http"
-	"net/url"
-)
+import "encoding/json"
 
 // Dossier is one board's part of a bug report. It contains no secrets and no user data. The board's JSON documents are
 // passed on without being decoded, so that fields which a newer version has added are not lost.
@@ -20,23 +15,4 @@ type Dossier struct {
 	PreviousLog []json.RawMessage `json:"previous_log,omitempty"`
 	// GoroutineLeaks is Go's profile of the agent's goroutines that can never run again. It has no arguments of calls.
 	GoroutineLeaks string `json:"goroutine_leaks,omitempty"`
-}
-
-// Collector is an Agent that can fetch the bug report of any board that is online.
-type Collector interface {
-	Dossier(ctx context.Context, board string) (Dossier, error)
-}
-
-const bugReportPath = "/v1/dossier"
-
-func handleBugReport(mux *http.ServeMux, c Collector) {
-	mux.HandleFunc("GET "+bugReportPath, func(w http.ResponseWriter, r *http.Request) {
-		d, err := c.Dossier(r.Context(), r.URL.Query().Get("board"))
-		reply(w, d, err)
-	})
-}
-
-// Dossier asks the agent to fetch the bug report of the board with the given ID. It takes up to ten seconds.
-func (c *Client) Dossier(ctx context.Context, board string) (Dossier, error) {
-	return call[Dossier](ctx, c, http.MethodGet, bugReportPath+"?board="+url.QueryEscape(board), nil)
 }

@@ -1,11 +1,8 @@
 package control
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
 	"regexp"
 	"strings"
 	"time"
@@ -86,22 +83,6 @@ func NotConfirmedText(boards []string) string {
 		strings.Join(boards, ", ")
 }
 
-// Issuer is the part of the daemon that manages the certificates and etcd users of applications. If it refuses a
-// request, the error wraps ErrRefused.
-type Issuer interface {
-	Certificates(context.Context) ([]Certificate, error)
-	IssueCertificate(context.Context, Application) (Issued, error)
-	RevokeCertificates(ctx context.Context, name string) (Revoked, error)
-	Users(context.Context) (Users, error)
-	SwitchAccess(ctx context.Context, on bool) (Switched, error)
-}
-
-const (
-	certificatesPath = "/v1/certificates"
-	usersPath        = "/v1/users"
-	controlledPath   = "/v1/users/controlled"
-)
-
 var applicationName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
 // CheckApplication validates the name of an application. The name must be usable both as an etcd user and as the name
@@ -116,37 +97,4 @@ func CheckApplication(name string) error {
 			"another name")
 	}
 	return nil
-}
-
-func handleIssuer(mux *http.ServeMux, i Issuer) {
-	answer(mux, certificatesPath, i.Certificates)
-	answer(mux, usersPath, i.Users)
-	accept(mux, certificatesPath, maxRequest, i.IssueCertificate)
-	mux.HandleFunc("DELETE "+certificatesPath+"/{name}", func(w http.ResponseWriter, r *http.Request) {
-		out, err := i.RevokeCertificates(r.Context(), r.PathValue("name"))
-		reply(w, out, err)
-	})
-	for method, on := range map[string]bool{http.MethodPut: true, http.MethodDelete: false} {
-		mux.HandleFunc(method+" "+controlledPath, func(w http.ResponseWriter, r *http.Request) {
-			out, err := i.SwitchAccess(r.Context(), on)
-			reply(w, out, err)
-		})
-	}
-}
-
-// Certificates lists the certificates that any board has issued to applications. It returns the same errors as
-// [Client.Status].
-func (c *Client) Certificates(ctx context.Context) (list []Certificate, err error) {
-	return list, c.get(ctx, certificatesPath, &list)
-}
-
-// IssueCertificate asks this board to issue a certificate and to create its etcd user. The error wraps ErrRefused if
-// the fleet does not use certificates.
-func (c *Client) IssueCertificate(ctx context.Context, app Application) (Issued, error) {
-	return submit[Issued](ctx, c, certificatesPath, app)
-}
-
-// RevokeCertificates makes all boards reject the certificates of an application, and removes its etcd user.
-func (c *Client) RevokeCertificates(ctx context.Context, name string) (Revoked, error) {
-	return call[Revoked](ctx, c, http.MethodDelete, certificatesPath+"/"+url.PathEscape(name), nil)
 }

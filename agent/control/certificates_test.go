@@ -34,28 +34,35 @@ func (f *fake) told(what string) error {
 // TestCertificatesOverTheSocket sends every request about applications, and has each refused.
 func TestCertificatesOverTheSocket(t *testing.T) {
 	a := &fake{}
-	c := serve(t, Handler(a))
-	if list, err := c.Certificates(t.Context()); err != nil || len(list) != 1 || list[0].Name != "web" {
+	var s Server
+	s.Answer(GetCertificates, a.Certificates)
+	s.Answer(GetUsers, a.Users)
+	s.Handle(IssueCertificate, a.IssueCertificate)
+	s.Handle(RevokeCertificates, a.RevokeCertificates)
+	s.Answer(TurnAccessOn, func(ctx context.Context) (Switched, error) { return a.SwitchAccess(ctx, true) })
+	s.Answer(TurnAccessOff, func(ctx context.Context) (Switched, error) { return a.SwitchAccess(ctx, false) })
+	c := serve(t, s.Handler())
+	if list, err := c.Ask(t.Context(), GetCertificates); err != nil || len(list) != 1 || list[0].Name != "web" {
 		t.Errorf("certificates: %+v, %v", list, err)
 	}
-	if users, err := c.Users(t.Context()); err != nil || !users.On {
+	if users, err := c.Ask(t.Context(), GetUsers); err != nil || !users.On {
 		t.Errorf("users: %+v, %v", users, err)
 	}
 	for what, request := range map[string]func(context.Context) (string, error){
 		"issue web": func(ctx context.Context) (string, error) {
-			out, err := c.IssueCertificate(ctx, Application{Name: "web"})
+			out, err := c.Call(ctx, IssueCertificate, Application{Name: "web"})
 			return out.Dir + string(out.Files["key.pem"]), err
 		},
 		"revoke web": func(ctx context.Context) (string, error) {
-			out, err := c.RevokeCertificates(ctx, "web")
+			out, err := c.Call(ctx, RevokeCertificates, "web")
 			return fmt.Sprint(out.Certificates), err
 		},
 		"access true": func(ctx context.Context) (string, error) {
-			out, err := c.SwitchAccess(ctx, true)
+			out, err := c.Ask(ctx, TurnAccessOn)
 			return strings.Join(out.AllKeys, ""), err
 		},
 		"access false": func(ctx context.Context) (string, error) {
-			out, err := c.SwitchAccess(ctx, false)
+			out, err := c.Ask(ctx, TurnAccessOff)
 			return strings.Join(out.AllKeys, ""), err
 		},
 	} {

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -11,10 +10,10 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
-	"muster/bootstrap"
 	"muster/internal/problem"
 )
 
@@ -65,134 +64,100 @@ func NewClient(socket string) *Client {
 	}}
 }
 
-// Status returns the complete status. The error wraps ErrNoAgent if the agent does not respond.
-func (c *Client) Status(ctx context.Context) (Status, error) {
-	var s Status
-	return s, c.get(context.WithValue(ctx, mayRead{}, true), statusPath, &s)
+// releaseTime limits a request that frees something on the board.
+const releaseTime = 5 * time.Second
+
+// Call sends a request and returns its response. The error wraps ErrNoAgent if the agent does not respond, and
+// ErrRefused if it refuses the request. Any other error of the agent has the agent's own message.
+func (c *Client) Call[In, Out any](ctx context.Context, r Route[In, Out], in In) (out Out, err error) {
+	values, body, err := r.encode(in)
+	if err != nil {
+		return out, err
+	}
+	return c.exchange[Out](ctx, r.route, values, body)
 }
+
+// Ask is Call for a route without arguments.
+func (c *Client) Ask[Out any](ctx context.Context, r Route[None, Out]) (Out, error) {
+	return c.Call(ctx, r, None{})
+}
+
+// Send is Call for a route without a result.
+func (c *Client) Send[In any](ctx context.Context, r Route[In, None], in In) error {
+	_, err := c.Call(ctx, r, in)
+	return err
+}
+
+// Command is Call for a route that has neither.
+func (c *Client) Command(ctx context.Context, r Command) error { return c.Send(ctx, r, None{}) }
+
+// Status asks for [GetStatus], as nearly every command does.
+func (c *Client) Status(ctx context.Context) (Status, error) { return c.Ask(ctx, GetStatus) }
 
 // StatusForChange is like Status, for a caller that is about to change something. It does not fall back to the status
 // socket, so it fails if the caller is only allowed to read.
 func (c *Client) StatusForChange(ctx context.Context) (Status, error) {
-	var s Status
-	return s, c.get(ctx, statusPath, &s)
+	return c.Ask(ctx, Route[None, Status]{pattern: GetStatus.pattern})
 }
 
-// Explain returns the reasons for the board's current decision. It returns the same errors as [Client.Status].
-func (c *Client) Explain(ctx context.Context) (Explanation, error) {
-	var e Explanation
-	return e, c.get(context.WithValue(ctx, mayRead{}, true), explainPath, &e)
-}
-
-// Events returns this board's events after the one with the given number, oldest first. With 0 it returns all stored
-// events. It returns the same errors as [Client.Status].
-func (c *Client) Events(ctx context.Context, after uint64) (events []Event, err error) {
-	return events, c.get(context.WithValue(ctx, mayRead{}, true), fmt.Sprintf("%s?after=%d", eventsPath, after),
-		&events)
-}
-
-// State returns the complete input of the board's current decision as JSON, which can be saved as a test case in
-// bootstrap/testdata. It returns the same errors as [Client.Status].
-func (c *Client) State(ctx context.Context) (state json.RawMessage, err error) {
-	return state, c.get(ctx, statePath, &state)
-}
-
-// Access returns what a client on this board needs to connect to the cluster. It returns the same errors as
-// [Client.Status].
-func (c *Client) Access(ctx context.Context) (Access, error) {
-	var a Access
-	return a, c.get(ctx, accessPath, &a)
-}
-
-// Leave asks this board to leave the cluster gracefully. It returns once the agent has accepted the request, and the
-// board leaves afterwards. The error wraps ErrRefused and gives the reason if the cluster would lose its quorum. Other
-// errors are those of [Client.Status].
-func (c *Client) Leave(ctx context.Context) error {
-	return c.post(ctx, bootstrap.RequestLeave, nil, nil)
-}
-
-// Yield asks a board that is blocked by its data to move that data to the archive. The error wraps ErrRefused if the
-// board is not waiting for such a decision.
-func (c *Client) Yield(ctx context.Context) error {
-	return c.post(ctx, bootstrap.RequestYield, nil, nil)
-}
-
-// Claim asks this board to treat the data on its disk as its own, even if that data was created on other hardware. The
-// error wraps ErrRefused if another board is using the data, or if there is nothing to claim.
-func (c *Client) Claim(ctx context.Context) error {
-	return c.post(ctx, bootstrap.RequestClaim, nil, nil)
-}
-
-// Restart asks the agent to restart gracefully as soon as the cluster can do without this board for a moment.
-// [Board.AgentRun] in the status changes once it has restarted. It returns the same errors as [Client.Status].
-func (c *Client) Restart(ctx context.Context) error {
-	return c.post(ctx, bootstrap.RequestRestart, nil, nil)
-}
-
-// Join lets a board that has left the fleet take part again. It does nothing on any other board. It returns the same
-// errors as [Client.Status].
-func (c *Client) Join(ctx context.Context) error { return c.post(ctx, bootstrap.RequestJoin, nil, nil) }
-
-// give is like post, but encodes the request and decodes the response as JSON.
-func give[Out, In any](ctx context.Context, c *Client, what bootstrap.Request, in In) (out Out, err error) {
-	body, err := json.Marshal(in)
-	if err != nil {
-		return out, fmt.Errorf("internal error: cannot encode the %s request to the agent: %w", what, err)
+// exchange is Call for a request that is already encoded.
+func (c *Client) exchange[Out any](ctx context.Context, r route, values url.Values, body io.Reader) (out Out, err error) {
+	if r.cleanup {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), releaseTime)
+		defer cancel()
 	}
-	return out, c.post(ctx, what, bytes.NewReader(body), &out)
-}
-
-// post sends a command for the reconcile loop. It decodes the agent's response into the last argument, unless that is
-// nil.
-func (c *Client) post(ctx context.Context, what bootstrap.Request, body io.Reader, into any) error {
-	resp, err := c.do(ctx, http.MethodPost, commandPath(what), body)
+	resp, err := c.request(ctx, r, values, body)
 	if err != nil {
-		return err
+		return out, err
 	}
 	defer resp.Body.Close()
-	switch resp.StatusCode {
-	case http.StatusOK:
-		if into == nil {
-			return nil
-		}
-		if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
-			return fmt.Errorf("cannot read the agent's response to the %s request: %w", what, err)
-		}
-		return nil
-	case http.StatusConflict:
-		return failure(resp)
+	if r.silent {
+		return out, nil
 	}
-	return fromBoard(resp, fmt.Errorf("the %s request to the agent failed: %s", what, resp.Status))
+	return readJSON[Out](resp)
 }
 
-func newRequest(ctx context.Context, method, path string, body io.Reader) (*http.Request, error) {
-	req, err := http.NewRequestWithContext(ctx, method, "http://agent"+path, body)
-	if err != nil {
-		return nil, fmt.Errorf("cannot build the request %s to the agent: %w", path, err)
+func readJSON[Out any](resp *http.Response) (out Out, err error) {
+	if err := json.NewDecoder(resp.Body).Decode(&out); err != nil {
+		return *new(Out), fmt.Errorf("cannot read the agent's response: %w", err)
 	}
-	return req, nil
+	return out, nil
 }
 
-func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
-	req, err := newRequest(ctx, method, path, body)
+// open is Call for a response that the caller reads and closes.
+func (c *Client) open[In, Out any](ctx context.Context, r Route[In, Out], in In) (*http.Response, error) {
+	values, body, err := r.encode(in)
 	if err != nil {
 		return nil, err
 	}
-	return c.send(req)
+	return c.request(ctx, r.route, values, body)
 }
 
-func (c *Client) send(req *http.Request) (*http.Response, error) {
-	path := req.URL.RequestURI()
+// request is open for a request that is already encoded.
+func (c *Client) request(ctx context.Context, r route, values url.Values, body io.Reader) (*http.Response, error) {
+	req, err := r.newRequest(ctx, values, body)
+	if err != nil {
+		return nil, err
+	}
+	return c.do(r, req, http.StatusOK)
+}
+
+// do returns the response to a request if it has the wanted status, and an error otherwise.
+func (c *Client) do(r route, req *http.Request, want int) (*http.Response, error) {
+	path, client := req.URL.RequestURI(), *c.http
+	if r.waits || r.cleanup {
+		client.Timeout = 0
+	}
 	if c.fleet != nil {
 		_ = c.fleet.LogIn(req.Context()) // the request then reports a failure
 	}
-	resp, err := c.http.Do(req)
+	resp, err := client.Do(req)
 	if err != nil {
 		if c.socket == "" {
 			return nil, errors.Unwrap(err) // see NewRemoteClient
 		}
-		var op *net.OpError
-		if errors.As(err, &op) && op.Op == "dial" {
+		if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 			if errors.Is(err, fs.ErrPermission) {
 				return nil, deniedError{c.socket}
 			}
@@ -200,55 +165,21 @@ func (c *Client) send(req *http.Request) (*http.Response, error) {
 		}
 		return nil, fmt.Errorf("the request %s to the agent failed: %w", path, err)
 	}
+	if resp.StatusCode == want {
+		return resp, nil
+	}
+	defer resp.Body.Close()
 	if c.socket == "" && (resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusMethodNotAllowed) {
 		// A board with an earlier release lacks the routes that were added since.
-		resp.Body.Close()
 		return nil, fromBoard(resp, problem.RemoteNoChanges.Refuses("the board's version of Muster does not support "+
 			"the request "+path+" from another computer").Err())
 	}
 	if resp.StatusCode == http.StatusNotFound {
 		// The handlers never respond with 404, so the agent does not have this route at all.
-		resp.Body.Close()
 		return nil, problem.AgentOutdated.Remedy().For(
 			fmt.Errorf("the running agent is an older version of Muster and does not support %s (%s)", path, resp.Status))
 	}
-	return resp, nil
-}
-
-func (c *Client) get(ctx context.Context, path string, into any) error {
-	resp, err := c.do(ctx, http.MethodGet, path, nil)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode == http.StatusConflict {
-		return failure(resp)
-	}
-	if resp.StatusCode != http.StatusOK {
-		return fromBoard(resp, fmt.Errorf("the request %s to the agent failed: %s", path, resp.Status))
-	}
-	if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
-		return fmt.Errorf("cannot read the agent's response to %s: %w", path, err)
-	}
-	return nil
-}
-
-// call sends a request, waits for the response as long as ctx allows, and decodes it. An error has the agent's own
-// message, and wraps ErrRefused if the agent has refused the request.
-func call[T any](ctx context.Context, c *Client, method, path string, body io.Reader) (said T, err error) {
-	var none T
-	resp, err := c.withoutTimeout().do(ctx, method, path, body)
-	if err != nil {
-		return none, err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode == http.StatusOK {
-		if err := json.NewDecoder(resp.Body).Decode(&said); err != nil {
-			return none, fmt.Errorf("cannot read the agent's response: %w", err)
-		}
-		return said, nil
-	}
-	return none, failure(resp)
+	return nil, failure(resp)
 }
 
 // failure returns the error in the response to a request that the agent has not carried out.
@@ -265,7 +196,7 @@ func failure(resp *http.Response) error {
 	}
 	var steps problem.Steps
 	_ = json.Unmarshal([]byte(resp.Header.Get(stepsHeader)), &steps) // most errors have no steps
-	return fromBoard(resp, advised(text, steps))
+	return fromBoard(resp, advised(cmp.Or(text, "the request to the agent failed: "+resp.Status), steps))
 }
 
 // advised rebuilds an error that has a remedy. It takes the error's text, which ends with the remedy, and the remedy's

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -43,11 +42,6 @@ type Deletion struct {
 	Unfinished string   `json:"unfinished,omitempty"` // the ID with which a failed deletion can be resumed
 }
 
-// Deleter is an Agent that can delete keys. It calls progress after each batch.
-type Deleter interface {
-	Delete(ctx context.Context, request Deleting, progress func(Deleted)) (Deletion, error)
-}
-
 // ErrStalled means that an operation has made no progress for as long as the request allowed.
 var ErrStalled = errors.New("no progress")
 
@@ -58,8 +52,6 @@ type stalledError struct{ error }
 
 func (stalledError) Unwrap() error { return ErrStalled }
 
-const deletePath = "/v1/delete"
-
 type deleteLine struct {
 	Deletion
 	Last    bool `json:"last,omitempty"`
@@ -67,11 +59,12 @@ type deleteLine struct {
 	lineFailure
 }
 
-func handleDelete(mux *http.ServeMux, d Deleter) {
-	receive(mux, deletePath, maxRequest, func(ctx context.Context, w http.ResponseWriter, request Deleting) {
+// HandleDelete serves [Client.Delete]. do calls progress after each batch.
+func (s *Server) HandleDelete(do func(ctx context.Context, request Deleting, progress func(Deleted)) (Deletion, error)) {
+	s.receive(deleteKeys, func(ctx context.Context, w http.ResponseWriter, request Deleting) {
 		// Write errors can be ignored, because ctx is cancelled when the client disconnects.
 		lines := json.NewEncoder(w)
-		done, err := d.Delete(ctx, request, func(so Deleted) {
+		done, err := do(ctx, request, func(so Deleted) {
 			_ = lines.Encode(deleteLine{Deleted: so})
 			_ = http.NewResponseController(w).Flush()
 		})
@@ -82,18 +75,11 @@ func handleDelete(mux *http.ServeMux, d Deleter) {
 // Delete asks this board to delete keys, and waits as long as ctx allows. The deletion stops when ctx ends, and all
 // boards then report it as unfinished. After an error, the result gives a lower bound for the number of deleted keys.
 func (c *Client) Delete(ctx context.Context, request Deleting, progress func(Deleted)) (last Deletion, err error) {
-	body, err := json.Marshal(request)
-	if err != nil {
-		return last, fmt.Errorf("internal error: cannot encode the delete request to the agent: %w", err)
-	}
-	resp, err := c.withoutTimeout().do(ctx, http.MethodPost, deletePath, bytes.NewReader(body))
+	resp, err := c.open(ctx, deleteKeys, request)
 	if err != nil {
 		return last, err
 	}
 	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		return last, failure(resp)
-	}
 	for lines := json.NewDecoder(resp.Body); ; {
 		var line deleteLine
 		switch err := lines.Decode(&line); {

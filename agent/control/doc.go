@@ -1,6 +1,6 @@
 // Package control defines the API through which the command line talks to the agent: the JSON types, the routes and the
-// status codes. The client and the handlers are in one package, so that a new field or command is added in one place.
-// The package makes no decisions. Those are left to the daemon, which implements [Agent].
+// status codes. Each [Route] is declared once, in routes.go, with its types and with who may use it. A command passes
+// it to [Client.Call], and the daemon to [Server.Handle]. The package makes no decisions. Those are left to the daemon.
 //
 // # Two sockets
 //
@@ -10,7 +10,7 @@
 //
 // Neither socket is reachable from the network. `agent doctor` and `agent events --fleet` ask the local agent, which
 // asks the other boards over encrypted gossip. A [RemoteServer] offers the fleet-wide routes to other computers that
-// have the fleet's secret. A new route is closed to them until it is added to remoteRoutes.
+// have the fleet's secret. A new route is closed to them unless its declaration says otherwise.
 //
 // # Large files
 //
@@ -24,7 +24,7 @@
 //
 // # Commands are asynchronous
 //
-// A command for the reconcile loop ([Agent.Request]) returns as soon as the loop has accepted it, or refused it with a
+// A command for the reconcile loop, such as [Leave], returns as soon as the loop has accepted it, or refused it with a
 // reason. The outcome appears in the status, because a request that waited for it would break when its terminal closes.
 // Snapshots, restores and deletions are the exception, and do wait.
 package control

@@ -1,11 +1,5 @@
 package control
 
-import (
-	"context"
-	"net/http"
-	"net/url"
-)
-
 // LostWrites reports an archive entry that contains committed writes which are missing from the running cluster.
 type LostWrites struct {
 	Board   string `json:"board"` // the ID of the board that has the entry
@@ -17,30 +11,4 @@ type LostWrites struct {
 	Salvage string `json:"salvage"`
 	Restore string `json:"restore"`
 	Dismiss string `json:"dismiss"`
-}
-
-// Dismisser is an Agent that can close a report of lost writes.
-type Dismisser interface {
-	DismissLostWrites(ctx context.Context, archive string) error
-}
-
-const dismissPath = "/v1/lost-writes/dismiss"
-
-func handleDismiss(mux *http.ServeMux, d Dismisser) {
-	mux.HandleFunc("POST "+dismissPath, func(w http.ResponseWriter, r *http.Request) {
-		taken(w, "", d.DismissLostWrites(r.Context(), r.URL.Query().Get("archive")))
-	})
-}
-
-// DismissLostWrites closes the report about an archive entry on all boards. It does not change any data.
-func (c *Client) DismissLostWrites(ctx context.Context, archive string) error {
-	resp, err := c.do(ctx, http.MethodPost, dismissPath+"?archive="+url.QueryEscape(archive), nil)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode == http.StatusOK {
-		return nil
-	}
-	return failure(resp)
 }

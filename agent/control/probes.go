@@ -1,9 +1,7 @@
 package control
 
 import (
-	"context"
 	"fmt"
-	"net/http"
 	"strconv"
 )
 
@@ -120,27 +118,4 @@ type Distress struct {
 	// Help is the remedy. It has no commands, and its steps would not fit into the datagram.
 	Help      string   `json:"help"`
 	Addresses []string `json:"addresses"` // all addresses that the machine currently has
-}
-
-// Prober is an Agent that can run a connectivity check of its fleet.
-type Prober interface {
-	// Probe is like Agent.Reports, but also fills in Reports.Connectivity.
-	Probe(context.Context) (Reports, error)
-}
-
-func handleReports(mux *http.ServeMux, a Agent) {
-	mux.HandleFunc("GET "+reportsPath, func(w http.ResponseWriter, r *http.Request) {
-		ask := a.Reports
-		if s, ok := a.(Prober); ok && r.URL.Query().Has("probe") {
-			ask = s.Probe
-		}
-		said, err := ask(r.Context())
-		reply(w, said, err)
-	})
-}
-
-// Probe is like [Client.Reports], but also makes every board probe its connections to other boards. It takes up to
-// seven seconds.
-func (c *Client) Probe(ctx context.Context) (r Reports, err error) {
-	return r, c.get(context.WithValue(ctx, mayRead{}, true), reportsPath+"?probe", &r)
 }

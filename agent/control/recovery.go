@@ -1,11 +1,6 @@
 package control
 
-import (
-	"context"
-
-	"muster/bootstrap"
-	"muster/internal/problem"
-)
+import "muster/internal/problem"
 
 // Recovery is a request to create a new cluster from the data of one that has permanently lost its quorum, or from a
 // snapshot.
@@ -43,12 +38,6 @@ type RecoverySource struct {
 	SnapshotThere *Snapshot `json:"snapshot_there,omitempty"`
 	Replaces      string    `json:"replaces"` // the ID of the working cluster that is replaced, or ""
 	Empty         bool      `json:"empty"`    // no key was ever written to that cluster
-}
-
-// Recover asks the board with the newest data to create a new cluster from that data, or only checks whether it would.
-// The error wraps ErrRefused and gives the reason if the old cluster works, or could still work again.
-func (c *Client) Recover(ctx context.Context, how Recovery) (by RecoverySource, err error) {
-	return give[RecoverySource](ctx, c, bootstrap.RequestRecover, how)
 }
 
 // Lack notes what the new cluster will be missing. It ignores the zero problem.

@@ -15,10 +15,10 @@ func TestRefusalHasFieldsBesideItsSentence(t *testing.T) {
 	sent := problem.RequestRefused.Found("one; two").Because(advice.Remedy("ä\n\x7fb")).On("id")
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/plain" {
-			taken(w, sent.Text(), nil)
+			http.Error(w, sent.Text(), http.StatusConflict)
 			return
 		}
-		taken(w, "", sent.Err())
+		fail(w, sent.Err())
 	}))
 	defer server.Close()
 	for path, want := range map[string]problem.Problem{"/": sent, "/plain": problem.RequestRefused.Found(sent.Text())} {

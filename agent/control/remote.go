@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// DirectoryPath is the route of the [Directory].
+// DirectoryPath is the path of [GetDirectory].
 const DirectoryPath = "/v1/directory"
 
 // Directory tells a machine outside the fleet, such as a laptop, where the boards are. A board can provide it without a
@@ -38,13 +38,6 @@ type Whereabouts struct {
 	Name    string `json:"name"`
 	Address string `json:"address"`
 	Alive   bool   `json:"alive"`
-}
-
-// RemoteHandler serves machines outside the fleet. Like StatusHandler, it is read-only.
-func RemoteHandler(a Agent, directory func(context.Context) (Directory, error)) *http.ServeMux {
-	mux := StatusHandler(a)
-	answer(mux, DirectoryPath, directory)
-	return mux
 }
 
 // NewRemoteClient returns a client for the agent on another machine. It returns the transport's errors unchanged. Its
@@ -85,6 +78,6 @@ func fromBoard(resp *http.Response, err error) error {
 // Repeatable reports whether a request can safely be retried on any board. That is the case if it only reads, its
 // response fits into memory, and it is not part of [Client.AcrossGaps].
 func Repeatable(r *http.Request) bool {
-	return r.Method == http.MethodGet && !strings.HasPrefix(r.URL.Path, snapshotsPath+"/") &&
+	return r.Method == http.MethodGet && !strings.HasPrefix(r.URL.Path, "/v1/snapshots/") &&
 		r.Context().Value(sameBoard{}) == nil
 }

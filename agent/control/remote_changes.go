@@ -7,8 +7,6 @@ import (
 	"io"
 	"net/http"
 	"time"
-
-	"muster/bootstrap"
 )
 
 // Doorkeeper authorizes the requests of machines outside the fleet, and records their commands in the event log.
@@ -19,103 +17,29 @@ type Doorkeeper interface {
 	Note(c Caller, verb string)
 }
 
-// remoteRoute describes how a route of [Handler] is served to other machines.
-type remoteRoute struct {
-	verb    string // the command's name in the event log, or "" if the route changes nothing or only continues a command
-	checks  bool   // the request is a dry run if its body sets "check"
-	upload  bool   // the body is a file, and is streamed
-	goesOn  bool   // the operation continues if the connection breaks
-	pattern string
-}
-
-// remoteRoutes lists the routes that anyone with the fleet's secret may use in addition to those of [RemoteHandler].
-// Each of them only does what one board can already do to the others through etcd, gossip or the fleet's settings, or
-// needs the operator's signature as well.
-//
-// All other routes are available only on the board itself. The routes leave, yield, claim, join, restart, eject and
-// rollout/request control one board's service or data. The routes archive and salvage read data that may never have
-// belonged to the fleet.
-func remoteRoutes() []remoteRoute {
-	return []remoteRoute{
-		{pattern: "GET " + statePath},
-		{pattern: "GET " + accessPath},
-		{pattern: "GET " + bugReportPath},
-		{pattern: "GET " + logsPath},
-		{pattern: "GET " + profilePath},
-		{pattern: "GET " + editionsPath},
-		{pattern: "POST " + editionsPath, verb: "settings"},
-		{pattern: "POST " + checkSignedPath},
-		{pattern: "POST " + startSignedPath, verb: "rollout start", upload: true},
-		{pattern: "GET " + actionPath},
-		{pattern: "POST " + actionPath, verb: "signed command for one board"},
-		{pattern: "POST " + resumePath, verb: "rollout resume or cancel"},
-		{pattern: "POST " + confirmPath, verb: "rollout confirm"},
-		{pattern: "GET " + certificatesPath},
-		{pattern: "POST " + certificatesPath, verb: "cert issue"},
-		{pattern: "DELETE " + certificatesPath + "/{name}", verb: "cert revoke"},
-		{pattern: "GET " + usersPath},
-		{pattern: "PUT " + controlledPath, verb: "access on"},
-		{pattern: "DELETE " + controlledPath, verb: "access off"},
-		{pattern: "GET " + secretPath},
-		{pattern: "POST " + rotateToPath, verb: "rotate"},
-		{pattern: "POST " + expelToPath, verb: "expel"},
-		{pattern: "POST " + commandPath(bootstrap.RequestRotate), verb: "rotate"},
-		{pattern: "POST " + commandPath(bootstrap.RequestRotateFinish), verb: "rotate --finish"},
-		{pattern: "POST " + commandPath(bootstrap.RequestRotateStop), verb: "rotate --stop"},
-		{pattern: "POST " + commandPath(bootstrap.RequestExpel), verb: "expel", checks: true},
-		{pattern: "POST " + commandPath(bootstrap.RequestForget), verb: "forget"},
-		{pattern: "POST " + commandPath(bootstrap.RequestRecover), verb: "recover", checks: true},
-		{pattern: "POST " + prepareUploadPath, verb: "prepare the uploaded file", upload: true},
-		{pattern: "POST " + snapshotsPath, verb: "snapshot save"},
-		{pattern: "PUT " + snapshotsPath, verb: "snapshot upload", upload: true},
-		{pattern: "GET " + snapshotsPath + "/{name}/file", verb: "snapshot download"},
-		{pattern: "POST " + snapshotsPath + "/{name}/verify", verb: "snapshot verify"},
-		{pattern: "POST " + snapshotsPath + "/{name}/rehearse", verb: "snapshot rehearse"},
-		{pattern: "DELETE " + snapshotsPath + "/{name}", verb: "snapshot rm"},
-		{pattern: "POST " + exportPath, verb: "snapshot export"},
-		{pattern: "POST " + offersPath, verb: "snapshot download"},
-		{pattern: "GET " + offersPath + "/{name}"},
-		{pattern: "POST " + transfersPath, verb: "upload a file"},
-		{pattern: "GET " + transfersPath + "/{name}"},
-		{pattern: "GET " + transfersPath + "/{name}/file"},
-		{pattern: "PUT " + transfersPath + "/{name}/file", upload: true},
-		{pattern: "DELETE " + transfersPath + "/{name}"},
-		{pattern: "PUT " + dumpsPath + "/{name}", verb: "postgresql dump"},
-		{pattern: "GET " + dumpsPath + "/{name}"},
-		{pattern: "DELETE " + dumpsPath + "/{name}"},
-		{pattern: "POST " + dumpExportPath, verb: "postgresql dump export"},
-		{pattern: "POST " + loadPath, verb: "postgresql load"},
-		{pattern: "GET " + loadPath + "/{name}"},
-		{pattern: "DELETE " + loadPath + "/{name}"},
-		{pattern: "GET " + historyPath},
-		{pattern: "GET " + operationsPath},
-		{pattern: "POST " + restorePath, verb: "restore", checks: true, goesOn: true},
-		{pattern: "POST " + restoreRestPath, verb: "restore", checks: true, goesOn: true},
-		{pattern: "POST " + deletePath, verb: "delete", checks: true, goesOn: true},
-		{pattern: "POST " + promotePath, verb: "postgresql promote", checks: true},
-		{pattern: "POST " + dismissPath, verb: "salvage --dismiss"},
-	}
-}
-
 // maxUpload is larger than the largest database and the largest signed upgrade. The handlers have stricter limits: they
 // stop at the sizes that the operator has signed, or before the disk is full.
 const maxUpload = 13 << 30
 
-// RemoteChangesHandler is like [RemoteHandler], but also accepts the commands that concern the whole fleet. It must be
-// served by a [RemoteServer].
-func RemoteChangesHandler(a Agent, directory func(context.Context) (Directory, error), door Doorkeeper) *http.ServeMux {
-	mux, all := RemoteHandler(a, directory), Handler(a)
-	for _, route := range remoteRoutes() {
-		mux.HandleFunc(route.pattern, func(w http.ResponseWriter, r *http.Request) { route.serve(w, r, all, door) })
-	}
-	return mux
+// RemoteHandler serves machines outside the fleet. It must be served by a [RemoteServer].
+func (s *Server) RemoteHandler(door Doorkeeper) *http.ServeMux {
+	return s.mux(func(route route, serve http.HandlerFunc) http.HandlerFunc {
+		switch route.who {
+		case everyone, visitors:
+			return serve
+		case laptops:
+			return func(w http.ResponseWriter, r *http.Request) { route.serveRemote(w, r, serve, door) }
+		}
+		return nil
+	})
 }
 
-func (route remoteRoute) serve(w http.ResponseWriter, r *http.Request, next http.Handler, door Doorkeeper) {
+// serveRemote admits a request from a laptop, and records it.
+func (route route) serveRemote(w http.ResponseWriter, r *http.Request, next http.Handler, door Doorkeeper) {
 	conn := visitOf(r.Context())
 	admit := func() error { return door.Admit(conn.Caller) }
 	if err := admit(); err != nil {
-		reply(w, nil, err)
+		fail(w, err)
 		return
 	}
 	ctx := r.Context()
@@ -135,11 +59,8 @@ func (route remoteRoute) serve(w http.ResponseWriter, r *http.Request, next http
 			_ = json.NewDecoder(bytes.NewReader(body)).Decode(&request) // the handler reports an invalid body
 		}
 	}
-	if route.verb == "snapshot rm" && r.URL.Query().Has("uploaded") {
-		route.verb = "discard the uploaded file"
-	}
-	if route.verb == "recover" && request.Cancel {
-		route.verb, request.Check = "recover --cancel", false // a cancellation ignores "check"
+	if route.cancelVerb != "" && request.Cancel {
+		route.verb, request.Check = route.cancelVerb, false // a cancellation ignores "check"
 	}
 	if route.verb != "" && !request.Check {
 		door.Note(conn.Caller, route.verb)

@@ -23,6 +23,7 @@ import (
 // door is a board's end, with a doorkeeper whom a test can change.
 type door struct {
 	fake
+	routes *Server
 	t      *testing.T
 	at     string
 	config *tls.Config
@@ -86,8 +87,10 @@ func newDoor(t *testing.T) *door {
 	}
 	t.Cleanup(func() { listener.Close() })
 	d.at = listener.Addr().String()
-	server := NewRemoteServer(RemoteChangesHandler(d, func(context.Context) (Directory, error) { return Directory{}, nil }, d),
-		func(string) Identity { return Identity{Board: "a", Authority: authority} })
+	d.routes = d.server()
+	d.routes.HandleDelete(d.Delete)
+	d.routes.Handle(IssueCertificate, d.IssueCertificate)
+	server := NewRemoteServer(d.routes.RemoteHandler(d), func(string) Identity { return Identity{Board: "a", Authority: authority} })
 	go func() {
 		for c, err := listener.Accept(); err == nil; c, err = listener.Accept() {
 			server.Visit(c, func() {})
@@ -121,7 +124,7 @@ func (d *door) ask(request, body string) int {
 func TestLaptopGetsNoRouteOfOneBoard(t *testing.T) {
 	d := newDoor(t)
 	for _, request := range []string{"POST /v1/leave", "POST /v1/yield", "POST /v1/claim", "POST /v1/join",
-		"POST /v1/restart", "POST /v1/eject", "POST " + requestPath, "GET " + archivePath, "POST " + salvagePath} {
+		"POST /v1/restart", "POST /v1/eject", "POST /v1/rollout/request", "GET /v1/archive", "POST /v1/salvage"} {
 		if got := d.ask(request, "{}"); got != http.StatusNotFound {
 			t.Errorf("%s: %d", request, got)
 		}
@@ -133,19 +136,22 @@ func TestLaptopGetsNoRouteOfOneBoard(t *testing.T) {
 
 func TestEveryRemoteRequestIsAdmittedAndNoted(t *testing.T) {
 	d := newDoor(t)
-	for _, route := range remoteRoutes() {
-		request := strings.ReplaceAll(route.pattern, "{name}", "a")
+	for route := range d.routes.handlers {
+		if route.who != laptops {
+			continue
+		}
+		request := strings.TrimSuffix(strings.ReplaceAll(route.pattern, "{name}", "a")+"?"+route.flag, "?")
 		d.closed.Store(true)
 		if got := d.ask(request, "{}"); got != http.StatusConflict || len(d.notes()) > 0 {
 			t.Errorf("%s without admission: %d", request, got)
 		}
-		if strings.HasPrefix(request, "GET ") || request == "POST "+checkSignedPath {
+		if strings.HasPrefix(request, "GET ") || route == CheckSigned.route {
 			continue
 		}
-		if strings.Contains(request, transfersPath+"/") { // the request that began the transfer was noted
+		if strings.Contains(request, "/v1/transfers/") { // the request that began the transfer was noted
 			continue
 		}
-		if request == "DELETE "+dumpsPath+"/a" || request == "DELETE "+loadPath+"/a" { // and so was that of a dump or a load
+		if route == EndDump.route || route == ForgetLoad.route { // and so was that of a dump or a load
 			continue
 		}
 		d.closed.Store(false)
@@ -171,7 +177,7 @@ func TestSlowRequestsEndWithTheirSecret(t *testing.T) {
 	}
 
 	d.closed.Store(false)
-	conn = d.begin("POST "+certificatesPath, 2)
+	conn = d.begin(IssueCertificate.pattern, 2)
 	_, _ = io.WriteString(conn, "{}")
 	if answer, _ := io.ReadAll(conn); len(answer) > 0 || !d.closed.Load() {
 		t.Errorf("an answer that was ready only afterwards: %s", answer)
@@ -209,7 +215,7 @@ func TestOnlyTheCallerStopsADeletion(t *testing.T) {
 			}
 			ended <- ctx.Err()
 		}
-		conn := d.begin("POST "+deletePath, 2)
+		conn := d.begin(deleteKeys.pattern, 2)
 		_, _ = io.WriteString(conn, "{}")
 		if _, err := conn.Read(make([]byte, 4096)); err != nil {
 			t.Fatal(err)

@@ -1,16 +1,12 @@
 package control
 
 import (
-	"context"
 	"time"
 
 	"muster/agent/postgresql/decision"
 	"muster/bootstrap"
 	"muster/internal/problem"
 )
-
-// reportsPath is the route that collects a report from every board.
-const reportsPath = "/v1/reports"
 
 // Reports has the responses that one board has collected from all boards that are online.
 type Reports struct {
@@ -32,7 +28,7 @@ type Reports struct {
 	// PostgreSQL is the same as in [Status].
 	PostgreSQL *decision.Summary `json:"postgresql,omitempty"`
 
-	// The remaining fields are set only by [Client.Probe].
+	// The remaining fields are set only by [Probe].
 
 	Listed []Listed `json:"listed,omitempty"` // all boards, sorted by name
 	Voters int      `json:"voters,omitempty"` // the number of voters in the member list, or 0 if unknown
@@ -43,7 +39,7 @@ type Reports struct {
 	Distress []Distress `json:"distress,omitempty"`
 	// Outage is the same as in [Status].
 	Outage *Outage `json:"outage,omitempty"`
-	// Status is the status of the board that collected the reports. Only [Client.Probe] sets it.
+	// Status is the status of the board that collected the reports. Only [Probe] sets it.
 	Status *Status `json:"status,omitempty"`
 }
 
@@ -125,10 +121,4 @@ type Blocked struct {
 	// Loss is "tcp" or "udp" for the protocol that is blocked. It is "large" if connections can be opened, but large
 	// packets are lost.
 	Loss string `json:"loss"`
-}
-
-// Reports asks this board to collect a report from every board of the fleet. It can take a few seconds. It returns the
-// same errors as [Client.Status].
-func (c *Client) Reports(ctx context.Context) (r Reports, err error) {
-	return r, c.get(context.WithValue(ctx, mayRead{}, true), reportsPath, &r)
 }

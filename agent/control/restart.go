@@ -1,38 +1,39 @@
 package control
 
 import (
-	"context"
-	"encoding/json"
-	"net/http"
-	"strings"
-
-	"muster/bootstrap"
+	"os"
+	"path/filepath"
+	"time"
 )
 
-// Restarter is an [Agent] that distinguishes whether or not the caller is waiting for a restart that it has requested.
-type Restarter interface {
-	// RestartAwaited is like Agent.Request with bootstrap.RequestRestart, for a caller that waits for the restart.
-	RestartAwaited(context.Context) (refusal string, err error)
+// RestartRequest is the argument of [Restart].
+type RestartRequest struct {
+	// Awaited is true if the caller waits until the restart is over. A leader then waits only briefly to see whether
+	// other boards want to restart first.
+	Awaited bool `json:"awaited,omitempty"`
 }
 
-// RestartAwaited is like Restart, for a caller that waits until the restart is over. A leader then waits only briefly
-// to see whether other boards want to restart first.
-func (c *Client) RestartAwaited(ctx context.Context) error {
-	return c.post(ctx, bootstrap.RequestRestart, strings.NewReader(`{"awaited":true}`), nil)
+// restartTakes is the longest time that a command waits for an agent that has announced its restart.
+const restartTakes = 20 * time.Second
+
+func restartNote(runDir string) string { return filepath.Join(runDir, "restarting") }
+
+// AnnounceRestart writes a file that tells commands that the sockets will be missing for a moment. It ignores errors,
+// because without the file, commands merely fail instead of waiting.
+func AnnounceRestart(runDir string) {
+	_ = os.Remove(restartNote(runDir))
+	_ = os.WriteFile(restartNote(runDir), nil, 0o600)
 }
 
-func handleRestart(mux *http.ServeMux, a Agent) {
-	mux.HandleFunc("POST "+commandPath(bootstrap.RequestRestart), func(w http.ResponseWriter, r *http.Request) {
-		var request struct {
-			Awaited bool `json:"awaited"`
-		}
-		_ = json.NewDecoder(http.MaxBytesReader(w, r.Body, maxRequest)).Decode(&request) // the body is optional
-		if restarter, ok := a.(Restarter); ok && request.Awaited {
-			refusal, err := restarter.RestartAwaited(r.Context())
-			taken(w, refusal, err)
-			return
-		}
-		refusal, err := a.Request(r.Context(), bootstrap.RequestRestart)
-		taken(w, refusal, err)
-	})
+// RestartAnnounced returns when an agent last announced a restart. It returns the zero time if none has done so since
+// the service was started.
+func RestartAnnounced(runDir string) time.Time {
+	note, err := os.Stat(restartNote(runDir))
+	if err != nil {
+		return time.Time{}
+	}
+	return note.ModTime()
 }
+
+// Restarting reports whether the agent has just announced a restart.
+func Restarting(runDir string) bool { return time.Since(RestartAnnounced(runDir)).Abs() < restartTakes }

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -138,14 +137,6 @@ type ArchiveEntry struct {
 	Size    int64     `json:"size"`    // its size on disk in bytes
 }
 
-const (
-	restorePath = "/v1/restore"
-	archivePath = "/v1/archive"
-	// restoreRestPath is used instead of restorePath to resume a restore.
-	restoreRestPath = "/v1/restore/resume"
-	salvagePath     = "/v1/salvage"
-)
-
 // restoreRequest is the body of a restore request.
 type restoreRequest struct {
 	Restoring
@@ -189,23 +180,26 @@ func (f lineFailure) err() error {
 	return advised(f.Failed, f.Steps)
 }
 
-func handleRestore(mux *http.ServeMux, k Keeper) {
-	answer(mux, archivePath, k.Archive)
-	for _, path := range []string{restorePath, restoreRestPath} {
-		receive(mux, path, maxRequest, func(ctx context.Context, w http.ResponseWriter, how restoreRequest) {
-			if how.TellWaits {
-				ctx = OnWait(ctx, func(why error) {
-					// The restore continues whether or not the line arrives.
-					_ = json.NewEncoder(w).Encode(restoreLine{Waiting: why.Error(), Steps: problem.Of(why).Remedy.Steps})
-					_ = http.NewResponseController(w).Flush()
-				})
-			}
-			tellDifferences(w, func(tell func(Difference) error) (Restored, error) {
-				return k.Restore(ctx, how.Restoring, tell)
+// HandleRestore serves [Client.Restore].
+func (s *Server) HandleRestore(do func(ctx context.Context, how Restoring, tell func(Difference) error) (Restored, error)) {
+	serve := func(ctx context.Context, w http.ResponseWriter, how restoreRequest) {
+		if how.TellWaits {
+			ctx = OnWait(ctx, func(why error) {
+				// The restore continues whether or not the line arrives.
+				_ = json.NewEncoder(w).Encode(restoreLine{Waiting: why.Error(), Steps: problem.Of(why).Remedy.Steps})
+				_ = http.NewResponseController(w).Flush()
 			})
-		})
+		}
+		tellDifferences(w, func(tell func(Difference) error) (Restored, error) { return do(ctx, how.Restoring, tell) })
 	}
-	mux.HandleFunc("POST "+salvagePath, func(w http.ResponseWriter, r *http.Request) {
+	s.receive(restore, serve)
+	s.receive(resumeRestore, serve)
+}
+
+// HandleSalvage serves [Client.Salvage].
+func (s *Server) HandleSalvage(do func(ctx context.Context, what Outside, packed io.Reader,
+	tell func(Difference) error) (Restored, error)) {
+	s.handle(salvage.route, func(w http.ResponseWriter, r *http.Request) {
 		var what Outside
 		decoder := json.NewDecoder(io.LimitReader(r.Body, maxRequest))
 		if err := decoder.Decode(&what); err != nil {
@@ -213,9 +207,7 @@ func handleRestore(mux *http.ServeMux, k Keeper) {
 			return
 		}
 		packed := io.MultiReader(decoder.Buffered(), r.Body)
-		tellDifferences(w, func(tell func(Difference) error) (Restored, error) {
-			return k.Salvage(r.Context(), what, packed, tell)
-		})
+		tellDifferences(w, func(tell func(Difference) error) (Restored, error) { return do(r.Context(), what, packed, tell) })
 	})
 }
 
@@ -227,46 +219,37 @@ func tellDifferences(w http.ResponseWriter, find func(tell func(Difference) erro
 	_ = lines.Encode(restoreLine{Done: &done, lineFailure: lineFailureOf(err)})
 }
 
-// Archive lists the entries of this board's archive.
-func (c *Client) Archive(ctx context.Context) (list []ArchiveEntry, err error) {
-	return list, c.get(ctx, archivePath, &list)
-}
-
 // Restore asks this board to restore keys, calls tell for each key that differs, and waits as long as ctx allows. Some
 // keys may have been changed even if it returns an error, and the result then says how many.
 func (c *Client) Restore(ctx context.Context, how Restoring, tell func(Difference)) (Restored, error) {
-	body, err := json.Marshal(restoreRequest{Restoring: how, TellWaits: true})
-	if err != nil {
-		return Restored{}, fmt.Errorf("internal error: cannot encode the restore request to the agent: %w", err)
-	}
-	path := restorePath
+	r := restore
 	if how.Resume != "" {
-		path = restoreRestPath
+		r = resumeRestore
 	}
-	return c.differences(ctx, path, bytes.NewReader(body), tell)
+	resp, err := c.open(ctx, r, restoreRequest{Restoring: how, TellWaits: true})
+	if err != nil {
+		return Restored{}, err
+	}
+	return readDifferences(ctx, resp, tell)
 }
 
 // Salvage sends this board the data of a stopped etcd, as packed by snapshots.Outside, and calls tell for each key that
 // differs from the cluster. It changes neither that data nor the cluster.
-func (c *Client) Salvage(ctx context.Context, what Outside, packed io.Reader, tell func(Difference)) error {
-	_, err := c.SalvageWithResult(ctx, what, packed, tell)
-	return err
-}
-
-// differences sends a request, and reads the response that tellDifferences writes.
-func (c *Client) differences(ctx context.Context, path string, body io.Reader, tell func(Difference)) (Restored,
-	error) {
-	resp, err := c.withoutTimeout().do(ctx, http.MethodPost, path, body)
+func (c *Client) Salvage(ctx context.Context, what Outside, packed io.Reader, tell func(Difference)) (Restored, error) {
+	_, head, err := salvage.encode(what)
 	if err != nil {
 		return Restored{}, err
 	}
+	resp, err := c.request(ctx, salvage.route, nil, io.MultiReader(head, packed))
+	if err != nil {
+		return Restored{}, err
+	}
+	return readDifferences(ctx, resp, tell)
+}
+
+// readDifferences reads the response that tellDifferences writes, and closes it.
+func readDifferences(ctx context.Context, resp *http.Response, tell func(Difference)) (Restored, error) {
 	defer resp.Body.Close()
-	if resp.StatusCode == http.StatusConflict {
-		return Restored{}, failure(resp)
-	}
-	if resp.StatusCode != http.StatusOK {
-		return Restored{}, fromBoard(resp, fmt.Errorf("the agent rejected the request to compare keys: %s", resp.Status))
-	}
 	for lines := json.NewDecoder(resp.Body); ; {
 		var line restoreLine
 		err := lines.Decode(&line)

@@ -1,11 +1,6 @@
 package control
 
 import (
-	"bytes"
-	"context"
-	"encoding/json"
-	"net/http"
-
 	"muster/bootstrap"
 	"muster/internal/rollout"
 )
@@ -38,80 +33,9 @@ type EditionRequest struct {
 	Back bool `json:"back,omitempty"`
 }
 
-// Roller is an Agent that supports rollouts. If it refuses a request, the error wraps ErrRefused.
-type Roller interface {
-	Rollout(context.Context) (Rollout, error)
-	RolloutRequest(context.Context, rollout.Request) (rollout.Reply, error)
-	Editions(context.Context) (Editions, error)
-	// Apply starts the rollout of a settings revision, and returns the revision's ID.
-	Apply(context.Context, EditionRequest) (string, error)
-	// Resume resumes or cancels a rollout, and returns sentences that describe what it did.
-	Resume(ctx context.Context, cancel bool) ([]string, error)
-	Confirm(context.Context) (Snapshot, error)
-}
-
-const (
-	rolloutPath  = "/v1/rollout"
-	requestPath  = rolloutPath + "/request"
-	editionsPath = rolloutPath + "/editions"
-	resumePath   = rolloutPath + "/resume"
-	confirmPath  = rolloutPath + "/confirm"
-)
-
-type resumption struct {
-	Cancel bool `json:"cancel"`
-}
-
-func handleRollouts(mux *http.ServeMux, r Roller) {
-	answer(mux, editionsPath, r.Editions)
-	accept(mux, requestPath, maxRollout, r.RolloutRequest)
-	accept(mux, editionsPath, maxRollout, r.Apply)
-	accept(mux, resumePath, maxRollout,
-		func(ctx context.Context, o resumption) ([]string, error) { return r.Resume(ctx, o.Cancel) })
-	accept(mux, confirmPath, maxRollout,
-		func(ctx context.Context, _ struct{}) (Snapshot, error) { return r.Confirm(ctx) })
-}
-
-// submit sends a JSON request to a route that was registered with accept, and decodes the response.
-func submit[Out, In any](ctx context.Context, c *Client, path string, in In) (out Out, err error) {
-	body, err := json.Marshal(in)
-	if err != nil {
-		return out, err
-	}
-	return call[Out](ctx, c, http.MethodPost, path, bytes.NewReader(body))
-}
-
-// Rollout returns the progress of the fleet's rollout. Unlike Status, it does not query any etcd member. It returns the
-// same errors as [Client.Status].
-func (c *Client) Rollout(ctx context.Context) (r Rollout, err error) {
-	return r, c.get(context.WithValue(ctx, mayRead{}, true), rolloutPath, &r)
-}
-
-// RolloutRequest sends one of the requests with which `agent reboot` and `agent upgrade` drive the change on this
-// board. It waits as long as ctx allows.
-func (c *Client) RolloutRequest(ctx context.Context, r rollout.Request) (rollout.Reply, error) {
-	return submit[rollout.Reply](ctx, c, requestPath, r)
-}
-
-// Editions returns the fleet's current and previous settings revisions.
-func (c *Client) Editions(ctx context.Context) (e Editions, err error) {
-	return e, c.get(ctx, editionsPath, &e)
-}
-
-// Apply starts the rollout of a new settings revision, and returns its ID.
-func (c *Client) Apply(ctx context.Context, a EditionRequest) (string, error) {
-	return submit[string](ctx, c, editionsPath, a)
-}
-
-// Resume releases the lock of a halted rollout. If cancel is true, the change is stopped. Otherwise it continues with
-// the next board.
-func (c *Client) Resume(ctx context.Context, cancel bool) ([]string, error) {
-	return submit[[]string](ctx, c, resumePath, resumption{cancel})
-}
-
-// Confirm saves a snapshot, and then allows the last member to upgrade to a new minor version of etcd.
-func (c *Client) Confirm(ctx context.Context) (Snapshot, error) {
-	return submit[Snapshot](ctx, c, confirmPath, struct{}{})
+// Resumption is a request to release the lock of a halted rollout.
+type Resumption struct {
+	Cancel bool `json:"cancel"` // stop the change, instead of continuing with the next board
 }
 
 // QuotaNeeded returns the largest [bootstrap.Database.QuotaNeeded] among the members, or 0 if none has reported its

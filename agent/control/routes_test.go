@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/bootstrap"
 	"muster/internal/rollout"
 	"muster/internal/signed"
 	"muster/profiles"
@@ -92,7 +93,8 @@ func (r sentRequest) bodyLimit(h http.Handler) string {
 }
 
 // describe says how each of the three listeners treats the request.
-func (r sentRequest) describe(control, status http.Handler, remote func(Doorkeeper) http.Handler) string {
+func (r sentRequest) describe(s *Server) string {
+	control, status, remote := s.Handler(), s.StatusHandler(), s.RemoteHandler
 	answer := r.to(control, 0, r.body)
 	text := fmt.Sprintf("%s\n\tclient: %s\n\tcontrol socket: %d, %s", strings.TrimSpace(r.method+" "+r.target+" "+r.body),
 		r.limit, answer.Code, r.bodyLimit(control))
@@ -112,6 +114,100 @@ func (r sentRequest) describe(control, status http.Handler, remote func(Doorkeep
 	return text + "\n"
 }
 
+// zero has a route answer with the zero value.
+func zero[In, Out any](s *Server, r Route[In, Out]) {
+	s.Handle(r, func(context.Context, In) (out Out, err error) { return out, nil })
+}
+
+// everything returns a server that has all routes, and nothing to say.
+func everything() *Server {
+	s := new(Server)
+	zero(s, GetStatus)
+	zero(s, GetExplanation)
+	zero(s, GetEvents)
+	zero(s, GetReports)
+	zero(s, Probe)
+	zero(s, GetDirectory)
+	zero(s, GetState)
+	zero(s, GetAccess)
+	zero(s, GetProfile)
+	zero(s, GetOperations)
+	zero(s, GetDossier)
+	zero(s, GetLogs)
+	zero(s, Restart)
+	zero(s, DriveChange)
+	zero(s, GetActionState)
+	zero(s, Act)
+	zero(s, GetRollout)
+	zero(s, GetEditions)
+	zero(s, ApplySettings)
+	zero(s, ResumeRollout)
+	zero(s, ConfirmRollout)
+	zero(s, CheckSigned)
+	zero(s, GetCertificates)
+	zero(s, IssueCertificate)
+	zero(s, RevokeCertificates)
+	zero(s, GetUsers)
+	zero(s, TurnAccessOn)
+	zero(s, TurnAccessOff)
+	zero(s, Expel)
+	zero(s, Forget)
+	zero(s, GetSnapshots)
+	zero(s, TakeSnapshot)
+	zero(s, VerifySnapshot)
+	zero(s, RehearseSnapshot)
+	zero(s, RemoveSnapshot)
+	zero(s, DiscardUpload)
+	zero(s, NoteExport)
+	zero(s, Recover)
+	zero(s, PrepareUpload)
+	zero(s, GetMoment)
+	zero(s, DismissLostWrites)
+	zero(s, GetArchive)
+	zero(s, StartDump)
+	zero(s, GetDumpProgress)
+	zero(s, EndDump)
+	zero(s, NoteDumpExport)
+	zero(s, GetLoadState)
+	zero(s, StartLoad)
+	zero(s, ForgetLoad)
+	zero(s, Promote)
+	s.HandleCommands(func(context.Context, bootstrap.Request) error { return nil })
+	s.HandleSecrets(func(context.Context) (profiles.Secret, error) { return profiles.Secret{}, nil },
+		func(context.Context, profiles.Secret, []string) error { return nil })
+	s.HandleTransfers(&Transfers{Stage: func(int64) (string, error) { return "", errors.New("no room") }})
+	s.HandleSnapshotOffers(func(context.Context, string) (Snapshot, io.ReadSeekCloser, error) { return Snapshot{}, nil, io.EOF })
+	s.HandleStartSigned(func(context.Context, io.Reader) error { return nil })
+	store := func(context.Context, io.Reader) (Snapshot, error) { return Snapshot{}, nil }
+	s.HandleImports(store, store, store)
+	s.HandleReadSnapshot(func(context.Context, string, io.Writer) error { return nil })
+	s.HandleRestore(func(context.Context, Restoring, func(Difference) error) (Restored, error) { return Restored{}, nil })
+	s.HandleSalvage(func(context.Context, Outside, io.Reader, func(Difference) error) (Restored, error) {
+		return Restored{}, nil
+	})
+	s.HandleDelete(func(context.Context, Deleting, func(Deleted)) (Deletion, error) { return Deletion{}, nil })
+	return s
+}
+
+// TestEveryRouteIsPinned keeps a new route from escaping the tests that go through all routes.
+func TestEveryRouteIsPinned(t *testing.T) {
+	source, errSource := os.ReadFile("routes.go")
+	table, errTable := os.ReadFile("testdata/routes.txt")
+	if err := errors.Join(errSource, errTable); err != nil {
+		t.Fatal(err)
+	}
+	all := everything().handlers
+	if declared := strings.Count(string(source), "pattern:"); declared != len(all) {
+		t.Errorf("routes.go declares %d routes, but the function everything serves %d", declared, len(all))
+	}
+	for r := range all {
+		entry := "(?m)^" + strings.Replace(r.pattern, "{name}", `[^/\s]+`, 1) + `[?\s]` + r.flag
+		if !regexp.MustCompile(entry).Match(table) {
+			t.Errorf("TestRoutesStayAsReleased does not send %s %s", r.pattern, r.flag)
+		}
+	}
+}
+
 // TestRoutesStayAsReleased pins every route: what a client sends, and who gets an answer. Boards and laptops of the
 // previous release talk to this one, so an entry of testdata/routes.txt may be added, but not changed.
 func TestRoutesStayAsReleased(t *testing.T) {
@@ -126,87 +222,84 @@ func TestRoutesStayAsReleased(t *testing.T) {
 	loading := Loading{SHA256: "sum", Version: 17, Gone: []string{"a", "b"}, Follows: true}
 	c.Status(ctx)
 	c.StatusForChange(ctx)
-	c.Explain(ctx)
-	c.Events(ctx, 7)
-	c.Reports(ctx)
-	c.Probe(ctx)
-	c.Snapshots(ctx)
-	c.Rollout(ctx)
-	c.get(ctx, DirectoryPath, new(Directory))
-	c.State(ctx)
-	c.Access(ctx)
-	c.Profile(ctx)
-	c.Operations(ctx)
-	c.Dossier(ctx, name)
-	c.Logs(ctx, LogQuery{Board: name, Previous: true, After: LogCursor{"run", 3}})
-	c.Leave(ctx)
-	c.Yield(ctx)
-	c.Claim(ctx)
-	c.Join(ctx)
-	c.AnnounceEject(ctx)
-	c.Restart(ctx)
-	c.RestartAwaited(ctx)
-	c.Forget(ctx, Forgetting{Boards: []string{"a"}})
-	c.ActionState(ctx, BoardRef{ID: name, Address: "10.0.0.1"})
-	c.Act(ctx, ActionRequest{})
-	c.Editions(ctx)
-	c.Apply(ctx, EditionRequest{})
-	c.Resume(ctx, true)
-	c.Confirm(ctx)
-	c.RolloutRequest(ctx, rollout.Request{})
-	c.CheckSigned(ctx, signed.Envelope{})
+	c.Ask(ctx, GetExplanation)
+	c.Call(ctx, GetEvents, 7)
+	c.Ask(ctx, GetReports)
+	c.Ask(ctx, Probe)
+	c.Ask(ctx, GetSnapshots)
+	c.Ask(ctx, GetRollout)
+	c.Ask(ctx, GetDirectory)
+	c.Ask(ctx, GetState)
+	c.Ask(ctx, GetAccess)
+	c.Ask(ctx, GetProfile)
+	c.Ask(ctx, GetOperations)
+	c.Call(ctx, GetDossier, name)
+	c.Call(ctx, GetLogs, LogQuery{Board: name, Previous: true, After: LogCursor{"run", 3}})
+	c.Command(ctx, Leave)
+	c.Command(ctx, Yield)
+	c.Command(ctx, Claim)
+	c.Command(ctx, Join)
+	c.Command(ctx, AnnounceEject)
+	c.Send(ctx, Restart, RestartRequest{})
+	c.Send(ctx, Restart, RestartRequest{Awaited: true})
+	c.Call(ctx, Forget, Forgetting{Boards: []string{"a"}})
+	c.Call(ctx, GetActionState, BoardRef{ID: name, Address: "10.0.0.1"})
+	c.Send(ctx, Act, ActionRequest{})
+	c.Ask(ctx, GetEditions)
+	c.Call(ctx, ApplySettings, EditionRequest{})
+	c.Call(ctx, ResumeRollout, Resumption{Cancel: true})
+	c.Ask(ctx, ConfirmRollout)
+	c.Call(ctx, DriveChange, rollout.Request{})
+	c.Call(ctx, CheckSigned, signed.Envelope{})
 	c.StartSigned(ctx, file())
-	c.Certificates(ctx)
-	c.IssueCertificate(ctx, Application{Name: "web"})
-	c.RevokeCertificates(ctx, name)
-	c.Users(ctx)
-	c.SwitchAccess(ctx, true)
-	c.SwitchAccess(ctx, false)
-	c.Rotate(ctx)
-	c.FinishRotate(ctx)
-	c.StopRotate(ctx)
-	c.Expel(ctx, Expulsion{Boards: []string{"a"}})
+	c.Ask(ctx, GetCertificates)
+	c.Call(ctx, IssueCertificate, Application{Name: "web"})
+	c.Call(ctx, RevokeCertificates, name)
+	c.Ask(ctx, GetUsers)
+	c.Ask(ctx, TurnAccessOn)
+	c.Ask(ctx, TurnAccessOff)
+	c.Command(ctx, Rotate)
+	c.Command(ctx, FinishRotate)
+	c.Command(ctx, StopRotate)
+	c.Call(ctx, Expel, Expulsion{Boards: []string{"a"}})
 	c.NextSecret(ctx)
 	c.ChangeSecret(ctx, secret, nil)
 	c.ChangeSecret(ctx, secret, []string{"a"})
-	c.TakeSnapshot(ctx)
-	c.VerifySnapshot(ctx, name)
-	c.RehearseSnapshot(ctx, name)
-	c.RemoveSnapshot(ctx, name)
-	c.DiscardUpload(ctx, name)
-	c.ImportSnapshot(ctx, file())
+	c.Ask(ctx, TakeSnapshot)
+	c.Call(ctx, VerifySnapshot, name)
+	c.Call(ctx, RehearseSnapshot, name)
+	c.Send(ctx, RemoveSnapshot, name)
+	c.Send(ctx, DiscardUpload, name)
+	c.exchange[Snapshot](ctx, importSnapshot, nil, file()) // only other programs send this
 	c.HoldSnapshot(ctx, file())
 	c.HoldForRecovery(ctx, file())
 	c.ReadSnapshot(ctx, name, io.Discard)
-	c.NoteExport(ctx, Export{})
+	c.Send(ctx, NoteExport, Export{})
 	c.OfferSnapshot(ctx, name)
-	c.Recover(ctx, Recovery{})
-	c.Recover(ctx, Recovery{Cancel: true, Check: true})
-	c.PrepareUpload(ctx, Upload{})
-	c.Moment(ctx, 7, time.Minute)
+	c.Call(ctx, Recover, Recovery{})
+	c.Call(ctx, Recover, Recovery{Cancel: true, Check: true})
+	c.Call(ctx, PrepareUpload, Upload{})
+	c.Call(ctx, GetMoment, MomentQuery{Revision: 7, Ago: time.Minute})
 	c.Restore(ctx, Restoring{}, nil)
 	c.Restore(ctx, Restoring{Resume: "a"}, nil)
 	c.Delete(ctx, Deleting{}, nil)
-	c.Archive(ctx)
+	c.Ask(ctx, GetArchive)
 	c.Salvage(ctx, Outside{}, file(), nil)
-	c.DismissLostWrites(ctx, name)
-	c.StartDump(ctx, "a")
-	c.DumpProgress(ctx, "a", 2)
-	c.EndDump(ctx, "a")
-	c.NoteDumpExport(ctx, DumpExport{})
-	c.LoadState(ctx, loading)
-	c.StartLoad(ctx, loading)
-	c.ForgetLoad(ctx, loading)
-	c.Promote(ctx, Promotion{})
+	c.Send(ctx, DismissLostWrites, name)
+	c.Send(ctx, StartDump, "a")
+	c.Call(ctx, GetDumpProgress, DumpPart{ID: "a", Number: 2})
+	c.Send(ctx, EndDump, "a")
+	c.Send(ctx, NoteDumpExport, DumpExport{})
+	c.Call(ctx, GetLoadState, loading)
+	c.Call(ctx, StartLoad, loading)
+	c.Send(ctx, ForgetLoad, loading.SHA256)
+	c.Call(ctx, Promote, Promotion{})
 	c.Upload(ctx, strings.NewReader("file"), 4)
 	c.Fetch(ctx, Transfer{ID: "ID", Size: 4}, io.Discard)
 
 	var got strings.Builder
 	for _, r := range sent.sent {
-		a := everything{&Transfers{Stage: func(int64) (string, error) { return "", errors.New("no room") }}}
-		got.WriteString(r.describe(Handler(a), StatusHandler(a), func(door Doorkeeper) http.Handler {
-			return RemoteChangesHandler(a, func(context.Context) (Directory, error) { return Directory{}, nil }, door)
-		}))
+		got.WriteString(r.describe(everything()))
 	}
 	const path = "testdata/routes.txt"
 	if *update {

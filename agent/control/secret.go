@@ -1,11 +1,8 @@
 package control
 
 import (
-	"context"
 	"strings"
 	"time"
-
-	"muster/bootstrap"
 )
 
 // Secret is the progress of a rotation of the fleet's secret. It does not contain any secret.
@@ -44,23 +41,6 @@ func (s Secret) Words() string {
 	return text + ", waiting for " + strings.Join(s.WaitsFor, ", ")
 }
 
-// Rotate starts a rotation to a newly generated secret for the whole fleet. The error wraps ErrRefused and gives the
-// reason if some board could not take part.
-func (c *Client) Rotate(ctx context.Context) error {
-	return c.post(ctx, bootstrap.RequestRotate, nil, nil)
-}
-
-// FinishRotate retires the old secret as soon as all boards use the new one. The error wraps ErrRefused if there is no
-// rotation to finish.
-func (c *Client) FinishRotate(ctx context.Context) error {
-	return c.post(ctx, bootstrap.RequestRotateFinish, nil, nil)
-}
-
-// StopRotate cancels a rotation. The error wraps ErrRefused if boards already accept the new secret.
-func (c *Client) StopRotate(ctx context.Context) error {
-	return c.post(ctx, bootstrap.RequestRotateStop, nil, nil)
-}
-
 // Expulsion is a request to give the fleet a new secret that some boards do not receive.
 type Expulsion struct {
 	Boards []string `json:"boards"` // the names or IDs of the boards to expel
@@ -77,10 +57,4 @@ type Followers struct {
 	// Renewed lists the boards in Follow whose key is not the one that they first presented, each with the time of the
 	// change.
 	Renewed map[string]time.Time `json:"renewed,omitempty"`
-}
-
-// Expel gives the fleet a new secret that the expelled boards do not receive, or only checks whether it would. The
-// error wraps ErrRefused and gives the reason if some other board could not take part.
-func (c *Client) Expel(ctx context.Context, e Expulsion) (who Followers, err error) {
-	return give[Followers](ctx, c, bootstrap.RequestExpel, e)
 }

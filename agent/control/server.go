@@ -4,9 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"net/http"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
 
 	"muster/bootstrap"
@@ -23,144 +24,107 @@ func StatusSocketPath(control string) string {
 	return filepath.Join(filepath.Dir(control), "status.sock")
 }
 
-// The paths of the basic routes. A command for the reconcile loop is a POST to a path with its name (see commandPath).
-const (
-	statusPath  = "/v1/status"
-	explainPath = "/v1/explain"
-	statePath   = "/v1/state"
-	accessPath  = "/v1/access"
-	eventsPath  = "/v1/events"
-)
-
-func commandPath(what bootstrap.Request) string { return "/v1/" + string(what) }
-
-// Agent is the interface that the daemon implements for its sockets. An error means that the daemon cannot handle the
-// request now, and its message is passed on to the client.
-type Agent interface {
-	Status(context.Context) (Status, error)
-	Explain(context.Context) (Explanation, error)
-	// State returns the complete input of the current decision.
-	State(context.Context) (any, error)
-	Access(context.Context) (Access, error)
-	// Events returns this board's events after the one with the given number, oldest first. With 0 it returns all
-	// stored events.
-	Events(ctx context.Context, after uint64) ([]Event, error)
-	// Reports collects a report from every board of the fleet.
-	Reports(context.Context) (Reports, error)
-	// Request passes a command to the reconcile loop. It returns "" once the command is accepted, or the reason why it is
-	// refused. A refusal that has structured fields is returned as an error that wraps ErrRefused instead.
-	Request(ctx context.Context, what bootstrap.Request) (refusal string, err error)
-	// Recover is like Request for bootstrap.RequestRecover, which has arguments and a result.
-	Recover(context.Context, Recovery) (by RecoverySource, refusal string, err error)
-	// Expel is like Request for bootstrap.RequestExpel, which has arguments and a result.
-	Expel(context.Context, Expulsion) (who Followers, refusal string, err error)
-	Keeper
-	Issuer
+// Server holds the agent's handler for each route, and serves each listener the routes that it may have. A later
+// handler for a route replaces an earlier one. A handler's error is passed on to the client, as a refusal if it wraps
+// ErrRefused. The zero value has no routes.
+type Server struct {
+	handlers  map[route]http.HandlerFunc
+	transfers *Transfers // nil without HandleTransfers
 }
 
-// StatusHandler serves the read-only routes that every user of the board may use.
-func StatusHandler(a Agent) *http.ServeMux {
-	mux := http.NewServeMux()
-	answer(mux, statusPath, a.Status)
-	answer(mux, explainPath, a.Explain)
-	answer(mux, snapshotsPath, a.Snapshots)
-	handleReports(mux, a)
-	if r, ok := a.(Roller); ok {
-		answer(mux, rolloutPath, r.Rollout)
+// Handle sets the handler of a route.
+func (s *Server) Handle[In, Out any](r Route[In, Out], do func(context.Context, In) (Out, error)) {
+	s.receive(r, func(ctx context.Context, w http.ResponseWriter, in In) {
+		if out, err := do(ctx, in); err != nil || !r.silent {
+			reply(w, out, err)
+		}
+	})
+}
+
+// Answer is Handle for a route without arguments.
+func (s *Server) Answer[Out any](r Route[None, Out], do func(context.Context) (Out, error)) {
+	s.Handle(r, func(ctx context.Context, _ None) (Out, error) { return do(ctx) })
+}
+
+// Accept is Handle for a route without a result.
+func (s *Server) Accept[In any](r Route[In, None], do func(context.Context, In) error) {
+	s.Handle(r, func(ctx context.Context, in In) (None, error) { return None{}, do(ctx, in) })
+}
+
+// HandleCommands sets one handler for all commands that the reconcile loop takes without arguments.
+func (s *Server) HandleCommands(do func(context.Context, bootstrap.Request) error) {
+	for what, r := range map[bootstrap.Request]Command{
+		bootstrap.RequestLeave: Leave, bootstrap.RequestYield: Yield, bootstrap.RequestClaim: Claim,
+		bootstrap.RequestJoin: Join, bootstrap.RequestEject: AnnounceEject, bootstrap.RequestRotate: Rotate,
+		bootstrap.RequestRotateFinish: FinishRotate, bootstrap.RequestRotateStop: StopRotate,
+	} {
+		s.Accept(r, func(ctx context.Context, _ None) error { return do(ctx, what) })
 	}
-	mux.HandleFunc("GET "+eventsPath, func(w http.ResponseWriter, r *http.Request) {
-		after, err := strconv.ParseUint(r.URL.Query().Get("after"), 10, 64)
+}
+
+// receive is Handle for a handler that writes its own response.
+func (s *Server) receive[In, Out any](r Route[In, Out], do func(context.Context, http.ResponseWriter, In)) {
+	s.handle(r.route, func(w http.ResponseWriter, req *http.Request) {
+		in, err := r.decode(w, req)
 		if err != nil {
-			http.Error(w, "after: "+err.Error(), http.StatusBadRequest)
+			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		events, err := a.Events(r.Context(), after)
-		reply(w, events, err)
+		do(req.Context(), w, in)
 	})
+}
+
+func (s *Server) handle(r route, serve http.HandlerFunc) {
+	if s.handlers == nil {
+		s.handlers = map[route]http.HandlerFunc{}
+	}
+	s.handlers[r] = serve
+}
+
+// Handler serves the control socket, with the handlers that the server has now.
+func (s *Server) Handler() *http.ServeMux { return s.muxFor(boardOnly, laptops, everyone) }
+
+// StatusHandler serves the status socket, which every user of the board may open.
+func (s *Server) StatusHandler() *http.ServeMux { return s.muxFor(everyone) }
+
+func (s *Server) muxFor(who ...audience) *http.ServeMux {
+	return s.mux(func(r route, serve http.HandlerFunc) http.HandlerFunc {
+		if slices.Contains(who, r.who) {
+			return serve
+		}
+		return nil
+	})
+}
+
+// mux serves each route with the handler that offer returns for it, and leaves the route out if that is nil.
+func (s *Server) mux(offer func(route, http.HandlerFunc) http.HandlerFunc) *http.ServeMux {
+	mux, patterns := http.NewServeMux(), map[string]byFlag{}
+	for r, serve := range s.handlers {
+		if serve = offer(r, serve); serve == nil {
+			continue
+		}
+		if patterns[r.pattern] == nil {
+			patterns[r.pattern] = byFlag{}
+			mux.Handle(r.pattern, patterns[r.pattern])
+		}
+		patterns[r.pattern][r.flag] = serve
+	}
 	return mux
 }
 
-// Handler serves the routes of StatusHandler, and all others that the agent supports.
-func Handler(a Agent) *http.ServeMux {
-	mux := StatusHandler(a)
-	answer(mux, statePath, a.State)
-	answer(mux, accessPath, a.Access)
-	var transfers *Transfers
-	if t, ok := a.(Transferrer); ok {
-		transfers = t.Transfers()
-		handleTransfers(mux, transfers)
-	}
-	handleSnapshots(mux, a, transfers)
-	handleRestore(mux, a)
-	handleIssuer(mux, a)
-	if e, ok := a.(Exporter); ok {
-		handleExport(mux, e)
-	}
-	if p, ok := a.(SnapshotPacker); ok {
-		handleSnapshotOffers(mux, p)
-	}
-	if d, ok := a.(Dumper); ok {
-		handleDumps(mux, d)
-	}
-	if d, ok := a.(Deleter); ok {
-		handleDelete(mux, d)
-	}
-	if t, ok := a.(Tracker); ok {
-		answer(mux, operationsPath, t.Operations)
-	}
-	if h, ok := a.(Historian); ok {
-		handleHistory(mux, h)
-	}
-	if r, ok := a.(Roller); ok {
-		handleRollouts(mux, r)
-	}
-	if s, ok := a.(Starter); ok {
-		handleSignedRequests(mux, s, transfers)
-	}
-	if actor, ok := a.(Actor); ok {
-		handleActions(mux, actor)
-	}
-	if d, ok := a.(Dismisser); ok {
-		handleDismiss(mux, d)
-	}
-	if c, ok := a.(Collector); ok {
-		handleBugReport(mux, c)
-	}
-	if l, ok := a.(LogReader); ok {
-		handleLogs(mux, l)
-	}
-	if r, ok := a.(Rekeyer); ok {
-		handleNextSecret(mux, r)
-	}
-	if p, ok := a.(Profiler); ok {
-		answer(mux, profilePath, p.Profile)
-	}
-	if u, ok := a.(UploadPreparer); ok {
-		accept(mux, prepareUploadPath, maxHistory, u.PrepareUpload)
-	}
-	if p, ok := a.(Promoter); ok {
-		accept(mux, promotePath, maxRequest, p.Promote)
-	}
-	if f, ok := a.(Forgetter); ok {
-		accept(mux, commandPath(bootstrap.RequestForget), maxRequest, f.Forget)
-	}
-	for _, what := range []bootstrap.Request{bootstrap.RequestLeave, bootstrap.RequestYield, bootstrap.RequestClaim,
-		bootstrap.RequestJoin, bootstrap.RequestRotate, bootstrap.RequestRotateFinish,
-		bootstrap.RequestRotateStop, bootstrap.RequestEject} {
-		mux.HandleFunc("POST "+commandPath(what), func(w http.ResponseWriter, r *http.Request) {
-			refusal, err := a.Request(r.Context(), what)
-			taken(w, refusal, err)
-		})
-	}
-	handleRestart(mux, a)
-	acceptRequest(mux, bootstrap.RequestRecover, a.Recover)
-	acceptRequest(mux, bootstrap.RequestExpel, a.Expel)
-	return mux
-}
+// byFlag has the handlers of the routes that share a pattern. The one without a flag gets the requests that no other
+// one takes.
+type byFlag map[string]http.HandlerFunc
 
-// maxRequest is the size limit in bytes for the body of a request. Requests about rollouts have the limit maxRollout,
-// which is twice the size of the largest profile.
-const maxRequest, maxRollout = 16 << 10, 128 << 10
+func (handlers byFlag) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	for _, flag := range append(slices.Sorted(maps.Keys(r.URL.Query())), "") {
+		if serve := handlers[flag]; serve != nil {
+			serve(w, r)
+			return
+		}
+	}
+	http.NotFound(w, r)
+}
 
 // refusalHeader carries the structured fields of a refusal as JSON. The character DEL is escaped, because headers must
 // not contain it. The response's body has the complete message.
@@ -174,70 +138,28 @@ func setJSONHeader[T *problem.Fields | problem.Steps](w http.ResponseWriter, nam
 	w.Header().Set(name, strings.ReplaceAll(string(text), "\x7f", `\u007f`))
 }
 
-// taken responds to a command with its error or refusal. If there is neither, the response is an empty 200 OK.
-func taken(w http.ResponseWriter, refusal string, err error) {
-	switch {
-	case err != nil:
-		reply(w, nil, err)
-	case refusal != "":
-		http.Error(w, refusal, http.StatusConflict)
+// reply responds with a handler's result, or with its error.
+func reply[Out any](w http.ResponseWriter, out Out, err error) {
+	if err != nil {
+		fail(w, err)
+		return
 	}
+	w.Header().Set("Content-Type", "application/json")
+	// If the client has disconnected, there is nobody to report the error to.
+	_ = json.NewEncoder(w).Encode(out)
 }
 
-func answer[T any](mux *http.ServeMux, path string, ask func(context.Context) (T, error)) {
-	mux.HandleFunc("GET "+path, func(w http.ResponseWriter, r *http.Request) {
-		said, err := ask(r.Context())
-		reply(w, said, err)
-	})
-}
-
-func reply(w http.ResponseWriter, said any, err error) {
-	switch {
-	case errors.Is(err, ErrRefused):
+// fail responds with a refusal or another error.
+func fail(w http.ResponseWriter, err error) {
+	if errors.Is(err, ErrRefused) {
 		if fields := problem.Refused(err).Fields(); fields != nil {
 			setJSONHeader(w, refusalHeader, fields)
 		}
 		http.Error(w, strings.TrimPrefix(err.Error(), ErrRefused.Error()+": "), http.StatusConflict)
-	case err != nil:
-		if steps := problem.Of(err).Remedy.Steps; len(steps) > 0 {
-			setJSONHeader(w, stepsHeader, steps)
-		}
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
-	default:
-		w.Header().Set("Content-Type", "application/json")
-		// If the client has disconnected, there is nobody to report the error to.
-		_ = json.NewEncoder(w).Encode(said)
+		return
 	}
-}
-
-// receive registers a handler for a POST with a JSON body of up to limit bytes.
-func receive[In any](mux *http.ServeMux, path string, limit int64, do func(context.Context, http.ResponseWriter, In)) {
-	mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {
-		var in In
-		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, limit)).Decode(&in); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
-		do(r.Context(), w, in)
-	})
-}
-
-// accept is like receive, but also encodes the handler's result as JSON.
-func accept[In, Out any](mux *http.ServeMux, path string, limit int64, do func(context.Context, In) (Out, error)) {
-	receive(mux, path, limit, func(ctx context.Context, w http.ResponseWriter, in In) {
-		out, err := do(ctx, in)
-		reply(w, out, err)
-	})
-}
-
-// acceptRequest is like accept, for a command that the reconcile loop may refuse.
-func acceptRequest[In, Out any](mux *http.ServeMux, what bootstrap.Request, do func(context.Context, In) (Out, string, error)) {
-	receive(mux, commandPath(what), maxRequest, func(ctx context.Context, w http.ResponseWriter, in In) {
-		out, refusal, err := do(ctx, in)
-		if refusal != "" || err != nil {
-			taken(w, refusal, err)
-			return
-		}
-		reply(w, out, nil)
-	})
+	if steps := problem.Of(err).Remedy.Steps; len(steps) > 0 {
+		setJSONHeader(w, stepsHeader, steps)
+	}
+	http.Error(w, err.Error(), http.StatusServiceUnavailable)
 }

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/bootstrap"
 )
@@ -23,38 +24,48 @@ type fake struct {
 	refusal   string
 	err       error
 	requested []bootstrap.Request
-	asked     []string // what was asked of the keeper
+	asked     []string // what was asked about snapshots
+}
+
+// server has all routes. The fake answers those that it has a method for.
+func (f *fake) server() *Server {
+	s := everything()
+	s.Answer(GetStatus, f.Status)
+	s.HandleCommands(f.Request)
+	s.Accept(Restart, func(ctx context.Context, _ RestartRequest) error { return f.Request(ctx, bootstrap.RequestRestart) })
+	s.Handle(Recover, f.Recover)
+	s.Answer(GetSnapshots, f.Snapshots)
+	s.Answer(TakeSnapshot, f.TakeSnapshot)
+	s.Handle(VerifySnapshot, f.VerifySnapshot)
+	s.Handle(RehearseSnapshot, f.RehearseSnapshot)
+	s.Accept(RemoveSnapshot, f.RemoveSnapshot)
+	s.HandleImports(f.ImportSnapshot, f.ImportSnapshot, f.ImportSnapshot)
+	s.Answer(GetArchive, f.Archive)
+	s.HandleRestore(f.Restore)
+	s.HandleSalvage(f.Salvage)
+	return s
+}
+
+func (f *fake) outcome() error {
+	if f.err == nil && f.refusal != "" {
+		return fmt.Errorf("%w: %s", ErrRefused, f.refusal)
+	}
+	return f.err
 }
 
 func (f *fake) Status(context.Context) (Status, error) { return Status{Board: Board{ID: "a"}}, f.err }
 
-func (f *fake) Explain(context.Context) (Explanation, error) { return Explanation{Board: "a"}, f.err }
-
-func (f *fake) State(context.Context) (any, error) { return map[string]string{"Row": "restart"}, f.err }
-
-func (f *fake) Events(_ context.Context, after uint64) ([]Event, error) {
-	return []Event{{Number: after + 1, Kind: "state"}}, f.err
-}
-
-func (f *fake) Reports(context.Context) (Reports, error) { return Reports{From: "a"}, f.err }
-
-func (f *fake) Access(context.Context) (Access, error) { return Access{CA: "ca.pem"}, f.err }
-
-func (f *fake) Request(_ context.Context, what bootstrap.Request) (string, error) {
+func (f *fake) Request(_ context.Context, what bootstrap.Request) error {
 	f.requested = append(f.requested, what)
-	return f.refusal, f.err
+	return f.outcome()
 }
 
-func (f *fake) Expel(_ context.Context, e Expulsion) (Followers, string, error) {
-	return Followers{Follow: e.Boards}, f.refusal, nil
-}
-
-func (f *fake) Recover(_ context.Context, r Recovery) (RecoverySource, string, error) {
+func (f *fake) Recover(_ context.Context, r Recovery) (RecoverySource, error) {
 	if !r.Check {
 		f.requested = append(f.requested, bootstrap.RequestRecover)
 	}
 	f.asked = append(f.asked, r.Gone...)
-	return RecoverySource{Name: "a"}, f.refusal, f.err
+	return RecoverySource{Name: "a"}, f.outcome()
 }
 
 func (f *fake) Snapshots(context.Context) (Snapshots, error) {
@@ -107,15 +118,15 @@ func (f *fake) Salvage(_ context.Context, what Outside, packed io.Reader, tell f
 // so before all was sent.
 func TestSalvageOverTheSocket(t *testing.T) {
 	a := &fake{}
-	c := serve(t, Handler(a))
+	c := serve(t, a.server().Handler())
 	var told []Difference
 	tell := func(d Difference) { told = append(told, d) }
-	err := c.Salvage(t.Context(), Outside{Path: "/mnt"}, strings.NewReader("\n{} data"), tell)
+	_, err := c.Salvage(t.Context(), Outside{Path: "/mnt"}, strings.NewReader("\n{} data"), tell)
 	if err != nil || len(told) != 1 || !slices.Equal(a.asked, []string{"salvage /mnt \n{} data"}) {
 		t.Errorf("%v, told %+v; the agent heard %q", err, told, a.asked)
 	}
 	a.err = errors.New("there is no room")
-	if err := c.Salvage(t.Context(), Outside{}, endless{}, tell); err == nil || err.Error() != "there is no room" {
+	if _, err := c.Salvage(t.Context(), Outside{}, endless{}, tell); err == nil || err.Error() != "there is no room" {
 		t.Errorf("%v, want why the agent takes no more", err)
 	}
 }
@@ -128,7 +139,7 @@ func (endless) Read(b []byte) (int, error) { return len(b), nil }
 // TestRestoreOverTheSocket: what differs comes first, then what came of it, or why it failed.
 func TestRestoreOverTheSocket(t *testing.T) {
 	a := &fake{}
-	c := serve(t, Handler(a))
+	c := serve(t, a.server().Handler())
 	for _, failure := range []error{nil, errors.New("there is no room")} {
 		a.err = failure
 		var told []Difference
@@ -139,34 +150,36 @@ func TestRestoreOverTheSocket(t *testing.T) {
 		}
 	}
 	a.err = nil
-	if list, err := c.Archive(t.Context()); err != nil || len(list) != 1 || list[0].Name != "0001-removed" {
+	if list, err := c.Ask(t.Context(), GetArchive); err != nil || len(list) != 1 || list[0].Name != "0001-removed" {
 		t.Errorf("the archive: %+v, %v", list, err)
 	}
 }
 
 func (f *fake) keeps(what, name string) (Snapshot, error) {
 	f.asked = append(f.asked, what+" "+name)
-	if f.refusal != "" {
-		return Snapshot{}, fmt.Errorf("%w: %s", ErrRefused, f.refusal)
-	}
-	return Snapshot{Name: name}, f.err
+	return Snapshot{Name: name}, f.outcome()
 }
 
-// TestSnapshotsOverTheSocket asks everything of the keeper, also by a name that is not valid.
+// TestSnapshotsOverTheSocket asks everything about snapshots, also by a name that is not valid.
 func TestSnapshotsOverTheSocket(t *testing.T) {
 	a := &fake{}
-	c := serve(t, Handler(a))
-	list, err := c.Snapshots(t.Context())
+	c := serve(t, a.server().Handler())
+	list, err := c.Ask(t.Context(), GetSnapshots)
 	if err != nil || len(list.Here) != 1 || list.Here[0].Name != "0001-7" {
 		t.Errorf("%+v, %v", list, err)
 	}
 	const odd = "../a b?%2f"
-	remove := func(ctx context.Context) (Snapshot, error) { return Snapshot{Name: odd}, c.RemoveSnapshot(ctx, odd) }
-	verify := func(ctx context.Context) (Snapshot, error) { return c.VerifySnapshot(ctx, odd) }
-	rehearse := func(ctx context.Context) (Snapshot, error) { return c.RehearseSnapshot(ctx, odd) }
-	give := func(ctx context.Context) (Snapshot, error) { return c.ImportSnapshot(ctx, strings.NewReader("bytes")) }
+	remove := func(ctx context.Context) (Snapshot, error) {
+		return Snapshot{Name: odd}, c.Send(ctx, RemoveSnapshot, odd)
+	}
+	verify := func(ctx context.Context) (Snapshot, error) { return c.Call(ctx, VerifySnapshot, odd) }
+	rehearse := func(ctx context.Context) (Snapshot, error) { return c.Call(ctx, RehearseSnapshot, odd) }
+	give := func(ctx context.Context) (Snapshot, error) {
+		return c.exchange[Snapshot](ctx, importSnapshot, nil, strings.NewReader("bytes"))
+	}
+	take := func(ctx context.Context) (Snapshot, error) { return c.Ask(ctx, TakeSnapshot) }
 	for what, ask := range map[string]func(context.Context) (Snapshot, error){"rehearse " + odd: rehearse,
-		"import bytes": give, "take 0002-9": c.TakeSnapshot, "verify " + odd: verify, "remove " + odd: remove} {
+		"import bytes": give, "take 0002-9": take, "verify " + odd: verify, "remove " + odd: remove} {
 		a.asked, a.refusal, a.err = nil, "", nil
 		if s, err := ask(t.Context()); err != nil || !slices.Equal(a.asked, []string{what}) ||
 			!strings.HasSuffix(what, s.Name) {
@@ -183,38 +196,74 @@ func TestSnapshotsOverTheSocket(t *testing.T) {
 		}
 	}
 	a.asked, a.err = nil, nil
-	if _, err := serve(t, StatusHandler(a)).TakeSnapshot(t.Context()); err == nil || a.asked != nil {
+	if _, err := serve(t, a.server().StatusHandler()).Ask(t.Context(), TakeSnapshot); err == nil || a.asked != nil {
 		t.Errorf("the status socket took a request: %v, %q", err, a.asked)
 	}
 }
 
-// TestStatusSocketAnswersNoMore asks all that a client can ask. What every user of a board may know is this list: a new
-// question is not among it before somebody has thought about that.
+// TestStatusSocketAnswersNoMore lists what every user of a board may know. A new question is not among it before
+// somebody has thought about that.
 func TestStatusSocketAnswersNoMore(t *testing.T) {
-	a := &fake{}
-	client := reflect.ValueOf(serve(t, StatusHandler(a)))
+	s := everything()
 	var answered []string
-	for i := range client.NumMethod() {
-		method := client.Method(i)
-		args := []reflect.Value{reflect.ValueOf(t.Context())}
-		for j := 1; j < method.Type().NumIn(); j++ {
-			arg := reflect.Zero(method.Type().In(j))
-			switch method.Type().In(j) {
-			case reflect.TypeFor[io.Reader](), reflect.TypeFor[io.ReaderAt]():
-				arg = reflect.ValueOf(strings.NewReader("bytes"))
-			case reflect.TypeFor[func(context.Context) error]():
-				arg = reflect.ValueOf(client.Interface().(*Client).Join)
-			}
-			args = append(args, arg)
+	for r := range s.handlers {
+		req, err := r.newRequest(t.Context(), byName.write("a"), nil)
+		if err != nil {
+			t.Fatal(err)
 		}
-		said := method.Call(args)
-		if err, ok := said[len(said)-1].Interface().(error); !ok || err == nil {
-			answered = append(answered, client.Type().Method(i).Name)
+		if _, pattern := s.StatusHandler().Handler(req); pattern != "" {
+			answered = append(answered, pattern)
 		}
 	}
-	want := []string{"Events", "Explain", "Probe", "Reports", "Snapshots", "Status", "StatusForChange"}
-	if !slices.Equal(answered, want) || a.asked != nil {
-		t.Errorf("answered are %v, want %v; the agent heard %q", answered, want, a.asked)
+	want := []string{"GET /v1/events", "GET /v1/explain", "GET /v1/reports", "GET /v1/rollout", "GET /v1/snapshots", "GET /v1/status"}
+	if slices.Sort(answered); !slices.Equal(slices.Compact(answered), want) {
+		t.Errorf("answered are %q, want %q", answered, want)
+	}
+}
+
+// arrives checks that a request reaches its handler as it was sent, and not the handler of a route with the same pattern.
+func arrives[In, Out any](t *testing.T, r Route[In, Out], sent In) {
+	t.Helper()
+	s, got := everything(), make(chan In, 1)
+	s.Handle(r, func(_ context.Context, in In) (out Out, err error) {
+		got <- in
+		return out, nil
+	})
+	if _, err := serve(t, s.Handler()).Call(t.Context(), r, sent); err != nil || len(got) == 0 {
+		t.Errorf("%s did not arrive: %v", r.pattern, err)
+	} else if in := <-got; !reflect.DeepEqual(in, sent) {
+		t.Errorf("%s: got %+v, want %+v", r.pattern, in, sent)
+	}
+}
+
+func TestRequestsArriveWhole(t *testing.T) {
+	const odd = "../a b?%2f&"
+	arrives(t, GetEvents, 7)
+	arrives(t, GetDossier, odd)
+	arrives(t, GetActionState, BoardRef{ID: odd, Address: "10.0.0.1"})
+	arrives(t, GetLogs, LogQuery{Board: odd, Previous: true, After: LogCursor{Run: "run", Line: 3}})
+	arrives(t, GetMoment, MomentQuery{Revision: 7, Ago: time.Minute})
+	arrives(t, GetDumpProgress, DumpPart{ID: odd, Number: 2})
+	arrives(t, GetLoadState, Loading{SHA256: "sum", Version: 17, Gone: []string{"a", odd}, Follows: true})
+	arrives(t, Restart, RestartRequest{})
+	arrives(t, Restart, RestartRequest{Awaited: true})
+	arrives(t, GetReports, None{})
+	arrives(t, Probe, None{})
+	arrives(t, RemoveSnapshot, odd)
+	arrives(t, DiscardUpload, odd)
+}
+
+func TestMalformedRequestsAreRejected(t *testing.T) {
+	for _, r := range []sentRequest{
+		{method: "GET", target: "/v1/events"},
+		{method: "GET", target: "/v1/logs?line=x"},
+		{method: "GET", target: "/v1/history?revision=1"},
+		{method: "POST", target: "/v1/forget"},
+		{method: "POST", target: "/v1/secret/rotate", body: `{"secret":"short"}`},
+	} {
+		if got := r.to(everything().Handler(), 0, r.body).Code; got != http.StatusBadRequest {
+			t.Errorf("%+v: %d", r, got)
+		}
 	}
 }
 
@@ -233,15 +282,20 @@ func serve(t *testing.T, h http.Handler) *Client {
 	return NewClient(path)
 }
 
-// TestClientAndServerAgree asks for everything and sends every command over a real socket.
+// TestClientAndServerAgree sends the commands over a real socket.
 func TestClientAndServerAgree(t *testing.T) {
 	a := &fake{}
-	c := serve(t, Handler(a))
-	requests := map[bootstrap.Request]func(context.Context) error{bootstrap.RequestLeave: c.Leave,
-		bootstrap.RequestYield: c.Yield, bootstrap.RequestClaim: c.Claim, bootstrap.RequestRestart: c.Restart,
-		bootstrap.RequestJoin: c.Join,
+	c := serve(t, a.server().Handler())
+	send := func(r Command) func(context.Context) error {
+		return func(ctx context.Context) error { return c.Command(ctx, r) }
+	}
+	requests := map[bootstrap.Request]func(context.Context) error{bootstrap.RequestLeave: send(Leave),
+		bootstrap.RequestYield: send(Yield), bootstrap.RequestClaim: send(Claim), bootstrap.RequestJoin: send(Join),
+		bootstrap.RequestEject: send(AnnounceEject), bootstrap.RequestRotate: send(Rotate),
+		bootstrap.RequestRotateFinish: send(FinishRotate), bootstrap.RequestRotateStop: send(StopRotate),
+		bootstrap.RequestRestart: func(ctx context.Context) error { return c.Send(ctx, Restart, RestartRequest{}) },
 		bootstrap.RequestRecover: func(ctx context.Context) error {
-			by, err := c.Recover(ctx, Recovery{Gone: []string{"b"}})
+			by, err := c.Call(ctx, Recover, Recovery{Gone: []string{"b"}})
 			if err == nil && by.Name != "a" {
 				t.Errorf("the request was taken by %+v", by)
 			}
@@ -250,15 +304,6 @@ func TestClientAndServerAgree(t *testing.T) {
 
 	if s, err := c.Status(t.Context()); err != nil || s.Board.ID != "a" {
 		t.Errorf("status: %+v, %v", s, err)
-	}
-	if e, err := c.Explain(t.Context()); err != nil || e.Board != "a" {
-		t.Errorf("explain: %+v, %v", e, err)
-	}
-	if s, err := c.State(t.Context()); err != nil || !strings.Contains(string(s), "restart") {
-		t.Errorf("state: %s, %v", s, err)
-	}
-	if got, err := c.Access(t.Context()); err != nil || got.CA != "ca.pem" {
-		t.Errorf("access: %+v, %v", got, err)
 	}
 	for what, request := range requests {
 		a.requested, a.refusal, a.err = nil, "", nil
@@ -290,12 +335,13 @@ func FuzzControlSocket(f *testing.F) {
 		f.Add([]byte(request))
 	}
 	a := &fake{}
+	handlers := map[string]http.Handler{"control": a.server().Handler(), "status": a.server().StatusHandler()}
 	f.Fuzz(func(t *testing.T, request []byte) {
 		r, err := http.ReadRequest(bufio.NewReader(bytes.NewReader(request)))
 		if err != nil {
 			return
 		}
-		for name, handler := range map[string]http.Handler{"control": Handler(a), "status": StatusHandler(a)} {
+		for name, handler := range handlers {
 			a.requested, a.asked = nil, nil
 			handler.ServeHTTP(httptest.NewRecorder(), r)
 			for _, what := range a.requested {

@@ -9,7 +9,6 @@ import (
 
 	"muster/internal/problem"
 	"muster/internal/rollout"
-	"muster/internal/signed"
 )
 
 // Following is a board's progress with signed upgrades and reboots, which the code calls signed requests.
@@ -37,35 +36,15 @@ type SignedRollout struct {
 	Version string       `json:"version,omitempty"` // the new version, for an upgrade
 }
 
-// Starter is an Agent that accepts signed upgrades and reboots. If it refuses a request, the error wraps ErrRefused.
-type Starter interface {
-	// CheckSigned checks that this board would start a signed upgrade or reboot, and returns the public key that signed
-	// it.
-	CheckSigned(context.Context, signed.Envelope) (key string, err error)
-	// StartSigned starts the rollout of a file that `agent rollout sign` has written.
-	StartSigned(context.Context, io.Reader) error
-}
-
-const (
-	checkSignedPath = rolloutPath + "/check"
-	startSignedPath = rolloutPath + "/start"
-)
-
-func handleSignedRequests(mux *http.ServeMux, s Starter, transfers *Transfers) {
-	accept(mux, checkSignedPath, maxRollout, s.CheckSigned)
-	receiveFile(mux, "POST "+startSignedPath, transfers, func(w http.ResponseWriter, r *http.Request) {
-		err := s.StartSigned(r.Context(), r.Body)
+// HandleStartSigned serves [Client.StartSigned]. start gets a file that `agent rollout sign` has written.
+func (s *Server) HandleStartSigned(start func(context.Context, io.Reader) error) {
+	s.receiveFile(startSigned, func(w http.ResponseWriter, r *http.Request) {
+		err := start(r.Context(), r.Body)
 		// Read the rest of the body, because a client that is still sending would see a broken pipe instead of the
 		// response.
 		_, _ = io.Copy(io.Discard, r.Body)
-		reply(w, struct{}{}, err)
+		reply(w, None{}, err)
 	})
-}
-
-// CheckSigned asks whether this board would start a signed upgrade or reboot now, and returns the public key that signed
-// it.
-func (c *Client) CheckSigned(ctx context.Context, e signed.Envelope) (string, error) {
-	return submit[string](ctx, c, checkSignedPath, e)
 }
 
 // StartSigned sends a signed upgrade with its packages, or a signed reboot, to the fleet and starts its rollout.
@@ -73,7 +52,7 @@ func (c *Client) CheckSigned(ctx context.Context, e signed.Envelope) (string, er
 func (c *Client) StartSigned(ctx context.Context, bundle io.Reader) error {
 	mayHaveArrived := false
 	return c.sendFile(ctx, bundle, func(ctx context.Context, query url.Values, body io.Reader) error {
-		_, err := call[struct{}](ctx, c, http.MethodPost, startSignedPath+"?"+query.Encode(), body)
+		_, err := c.exchange[None](ctx, startSigned, query, body)
 		if mayHaveArrived && problem.Refused(err).Remedy.Cause == problem.SignedRepeated.Code {
 			return nil // only the response to the earlier attempt was lost
 		}

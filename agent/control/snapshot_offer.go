@@ -4,17 +4,12 @@ import (
 	"context"
 	"crypto/rand"
 	"io"
-	"net/http"
 	"time"
 )
 
-// SnapshotPacker is a Transferrer that can send snapshots to another computer.
-type SnapshotPacker interface {
-	Transferrer
-	// PackSnapshot returns one of this board's snapshots, compressed with gzip. If name is "", it takes a new one, which
-	// the board does not keep.
-	PackSnapshot(ctx context.Context, name string) (Snapshot, io.ReadSeekCloser, error)
-}
+// packer returns one of the board's snapshots, compressed with gzip. If name is "", it takes a new one, which the board
+// does not keep.
+type packer = func(ctx context.Context, name string) (Snapshot, io.ReadSeekCloser, error)
 
 // SnapshotOffer is a snapshot that is ready for [Client.Fetch].
 type SnapshotOffer struct {
@@ -26,14 +21,11 @@ type SnapshotOffer struct {
 // ID of the transfer.
 type offerRequest struct {
 	ID   string `json:"id"`
-	Name string `json:"name"` // as for [SnapshotPacker]
+	Name string `json:"name"` // as for a packer
 }
 
-const (
-	offersPath = "/v1/offers"
-	// offerWait is how long a request waits for a snapshot that is not ready yet.
-	offerWait = 10 * time.Second
-)
+// offerWait is how long a request waits for a snapshot that is not ready yet.
+const offerWait = 10 * time.Second
 
 // preparation is a snapshot that is being made ready. That takes minutes for a large database, so it does not depend on
 // any connection.
@@ -45,18 +37,16 @@ type preparation struct {
 	err    error
 }
 
-func handleSnapshotOffers(mux *http.ServeMux, p SnapshotPacker) {
-	accept(mux, offersPath, maxRequest, func(_ context.Context, r offerRequest) (struct{}, error) {
-		p.Transfers().prepare(r, p)
-		return struct{}{}, nil
+// HandleSnapshotOffers serves [Client.OfferSnapshot]. Call [Server.HandleTransfers] first.
+func (s *Server) HandleSnapshotOffers(pack packer) {
+	s.Accept(prepareOffer, func(_ context.Context, r offerRequest) error {
+		s.transfers.prepare(r, pack)
+		return nil
 	})
-	mux.HandleFunc("GET "+offersPath+"/{name}", func(w http.ResponseWriter, r *http.Request) {
-		offer, err := p.Transfers().awaitOffer(r.Context(), r.PathValue("name"))
-		reply(w, offer, err)
-	})
+	s.Handle(getOffer, s.transfers.awaitOffer)
 }
 
-func (t *Transfers) prepare(r offerRequest, packer SnapshotPacker) {
+func (t *Transfers) prepare(r offerRequest, pack packer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.preparations[r.ID] != nil || t.files[r.ID] != nil {
@@ -76,7 +66,7 @@ func (t *Transfers) prepare(r offerRequest, packer SnapshotPacker) {
 	go func() {
 		defer close(p.done)
 		var file io.ReadSeekCloser
-		if p.offer.Snapshot, file, p.err = packer.PackSnapshot(ctx, r.Name); p.err != nil {
+		if p.offer.Snapshot, file, p.err = pack(ctx, r.Name); p.err != nil {
 			return
 		}
 		if p.offer.File, p.err = t.offer(r.ID, file); ctx.Err() != nil {
@@ -117,19 +107,16 @@ func (t *Transfers) awaitOffer(ctx context.Context, id string) (*SnapshotOffer, 
 // across gaps in the connection. name is one of the board's snapshots, or "" for a new one.
 func (c *Client) OfferSnapshot(ctx context.Context, name string) (SnapshotOffer, error) {
 	request := offerRequest{ID: rand.Text(), Name: name}
-	if err := c.AcrossGaps(ctx, func(ctx context.Context) error {
-		_, err := submit[struct{}](ctx, c, offersPath, request)
-		return err
-	}); err != nil {
+	if err := c.AcrossGaps(ctx, func(ctx context.Context) error { return c.Send(ctx, prepareOffer, request) }); err != nil {
 		return SnapshotOffer{}, err
 	}
 	var offer *SnapshotOffer
 	for offer == nil {
 		if err := c.AcrossGaps(ctx, func(ctx context.Context) (err error) {
-			offer, err = call[*SnapshotOffer](ctx, c, http.MethodGet, offersPath+"/"+request.ID, nil)
+			offer, err = c.Call(ctx, getOffer, request.ID)
 			return err
 		}); err != nil {
-			c.Release(ctx, request.ID)
+			c.Send(ctx, ReleaseTransfer, request.ID)
 			return SnapshotOffer{}, err
 		}
 	}

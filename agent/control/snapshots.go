@@ -3,8 +3,6 @@ package control
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -106,160 +104,55 @@ type RescuedBy struct {
 	Revision int64  `json:"revision"`
 }
 
-// Keeper is the part of the daemon that stores and restores snapshots. If it refuses a request, the error wraps
-// ErrRefused.
-type Keeper interface {
-	Snapshots(context.Context) (Snapshots, error)
-	TakeSnapshot(context.Context) (Snapshot, error)
-	VerifySnapshot(ctx context.Context, name string) (Snapshot, error)
-	RehearseSnapshot(ctx context.Context, name string) (Snapshot, error)
-	RemoveSnapshot(ctx context.Context, name string) error
-	ImportSnapshot(ctx context.Context, file io.Reader) (Snapshot, error)
-	Restore(ctx context.Context, how Restoring, tell func(Difference) error) (Restored, error)
-	// Salvage compares the data that a caller has uploaded with the cluster, and changes neither.
-	Salvage(ctx context.Context, what Outside, packed io.Reader, tell func(Difference) error) (Restored, error)
-	Archive(context.Context) ([]ArchiveEntry, error)
-}
+// importer stores a snapshot file, which may be compressed with gzip.
+type importer = func(ctx context.Context, file io.Reader) (Snapshot, error)
 
-// Holder is a Keeper that has a cheaper way to import a file for a single use. It removes the file by itself, so that
-// nothing is left behind if the caller is killed.
-type Holder interface {
-	// HoldSnapshot is like ImportSnapshot, but removes the file when ctx ends.
-	HoldSnapshot(ctx context.Context, file io.Reader) (Snapshot, error)
-}
-
-// RecoveryHolder is a Keeper that removes a file which was uploaded for a recovery if that recovery is never requested.
-type RecoveryHolder interface {
-	// HoldForRecovery is like ImportSnapshot, but removes the file when ctx ends, unless a recovery from it has been
-	// requested by then.
-	HoldForRecovery(ctx context.Context, file io.Reader) (Snapshot, error)
-}
-
-const snapshotsPath = "/v1/snapshots"
-
-// handleSnapshots registers the snapshot routes that are not available on the status socket.
-func handleSnapshots(mux *http.ServeMux, k Keeper, transfers *Transfers) {
-	mux.HandleFunc("POST "+snapshotsPath, func(w http.ResponseWriter, r *http.Request) {
-		s, err := k.TakeSnapshot(r.Context())
-		reply(w, s, err)
+// HandleImports serves the uploads of snapshot files. keep stores a file for good. The other two serve
+// [Client.HoldSnapshot] and [Client.HoldForRecovery], and remove the file when their context ends, so that nothing is
+// left behind if the caller is killed.
+func (s *Server) HandleImports(keep, hold, forRecovery importer) {
+	s.receiveFile(importSnapshot, func(w http.ResponseWriter, r *http.Request) {
+		stored, err := keep(r.Context(), r.Body)
+		reply(w, stored, err)
 	})
-	receiveFile(mux, "PUT "+snapshotsPath, transfers, func(w http.ResponseWriter, r *http.Request) {
-		if h, ok := k.(Holder); ok && r.URL.Query().Has("held") {
-			holdSnapshot(w, r, h.HoldSnapshot)
-			return
+	s.receiveFile(holdSnapshot, holding(hold))
+	s.receiveFile(holdForRecovery, holding(forRecovery))
+}
+
+// holding responds as soon as the file is imported, and then keeps the request open until the caller disconnects.
+func holding(hold importer) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		s, err := hold(r.Context(), r.Body)
+		if err == nil {
+			_, err = io.Copy(io.Discard, r.Body) // the server detects a disconnect only after the end of the body
 		}
-		if h, ok := k.(RecoveryHolder); ok && r.URL.Query().Has("recovery") {
-			holdSnapshot(w, r, h.HoldForRecovery)
-			return
+		r.Body.Close()
+		if reply(w, s, err); err == nil && http.NewResponseController(w).Flush() == nil {
+			<-r.Context().Done()
 		}
-		s, err := k.ImportSnapshot(r.Context(), r.Body)
-		reply(w, s, err)
-	})
-	for what, do := range map[string]func(context.Context, string) (Snapshot, error){
-		"verify": k.VerifySnapshot, "rehearse": k.RehearseSnapshot} {
-		mux.HandleFunc("POST "+snapshotsPath+"/{name}/"+what, func(w http.ResponseWriter, r *http.Request) {
-			s, err := do(r.Context(), r.PathValue("name"))
-			reply(w, s, err)
-		})
-	}
-	mux.HandleFunc("DELETE "+snapshotsPath+"/{name}", func(w http.ResponseWriter, r *http.Request) {
-		reply(w, struct{}{}, k.RemoveSnapshot(r.Context(), r.PathValue("name")))
-	})
-}
-
-// holdSnapshot responds as soon as the file is imported, and then keeps the request open until the caller disconnects.
-func holdSnapshot(w http.ResponseWriter, r *http.Request, hold func(context.Context, io.Reader) (Snapshot, error)) {
-	s, err := hold(r.Context(), r.Body)
-	if err == nil {
-		_, err = io.Copy(io.Discard, r.Body) // the server detects a disconnect only after the end of the body
-	}
-	r.Body.Close()
-	if reply(w, s, err); err == nil && http.NewResponseController(w).Flush() == nil {
-		<-r.Context().Done()
 	}
 }
 
-// Snapshots lists the snapshots on this board, and the newest ones on other boards. It returns the same errors as
-// [Client.Status].
-func (c *Client) Snapshots(ctx context.Context) (Snapshots, error) {
-	var s Snapshots
-	return s, c.get(context.WithValue(ctx, mayRead{}, true), snapshotsPath, &s)
+// HoldSnapshot uploads a snapshot file, which the agent removes when ctx or this process ends. To another machine, an
+// io.SectionReader is sent across gaps in the connection.
+func (c *Client) HoldSnapshot(ctx context.Context, file io.Reader) (Snapshot, error) {
+	return c.hold(ctx, holdSnapshot, file)
 }
 
-// TakeSnapshot asks this board to take a snapshot now, and waits for it as long as ctx allows.
-func (c *Client) TakeSnapshot(ctx context.Context) (Snapshot, error) {
-	return call[Snapshot](ctx, c, http.MethodPost, snapshotsPath, nil)
-}
-
-// ImportSnapshot uploads a snapshot file for this board to store. The file may be compressed with gzip.
-func (c *Client) ImportSnapshot(ctx context.Context, file io.Reader) (Snapshot, error) {
-	return call[Snapshot](ctx, c, http.MethodPut, snapshotsPath, file)
-}
-
-// HoldSnapshot is like ImportSnapshot, but the agent removes the file when ctx or this process ends. To another
-// machine, an io.SectionReader is sent across gaps in the connection.
-func (c *Client) HoldSnapshot(ctx context.Context, file io.Reader) (s Snapshot, err error) {
-	return c.hold(ctx, "held", file)
-}
-
-// HoldForRecovery is like ImportSnapshot, but the agent removes the file when ctx or this process ends, unless a
-// recovery from it has been requested by then.
+// HoldForRecovery is like HoldSnapshot, but the file stays if a recovery from it has been requested by then.
 func (c *Client) HoldForRecovery(ctx context.Context, file io.Reader) (Snapshot, error) {
-	return c.hold(ctx, "recovery", file)
+	return c.hold(ctx, holdForRecovery, file)
 }
 
-func (c *Client) hold(ctx context.Context, purpose string, file io.Reader) (s Snapshot, err error) {
-	err = c.sendFile(ctx, file, func(ctx context.Context, query url.Values, body io.Reader) (err error) {
-		query.Set(purpose, "")
-		s, err = c.holdOnce(ctx, query, body)
+func (c *Client) hold(ctx context.Context, r route, file io.Reader) (s Snapshot, err error) {
+	err = c.sendFile(ctx, file, func(ctx context.Context, query url.Values, body io.Reader) error {
+		resp, err := c.request(ctx, r, query, body)
+		if err != nil {
+			return err
+		}
+		context.AfterFunc(ctx, func() { resp.Body.Close() })
+		s, err = readJSON[Snapshot](resp)
 		return err
 	})
 	return s, err
-}
-
-func (c *Client) holdOnce(ctx context.Context, query url.Values, body io.Reader) (s Snapshot, err error) {
-	resp, err := c.withoutTimeout().do(ctx, http.MethodPut, snapshotsPath+"?"+query.Encode(), body)
-	if err != nil {
-		return s, err
-	}
-	context.AfterFunc(ctx, func() { resp.Body.Close() })
-	if resp.StatusCode != http.StatusOK {
-		return s, failure(resp)
-	}
-	if err := json.NewDecoder(resp.Body).Decode(&s); err != nil {
-		return Snapshot{}, fmt.Errorf("cannot read the agent's response: %w", err)
-	}
-	return s, nil
-}
-
-// VerifySnapshot asks this board to read a snapshot again and check it, and waits as long as ctx allows.
-func (c *Client) VerifySnapshot(ctx context.Context, name string) (Snapshot, error) {
-	return call[Snapshot](ctx, c, http.MethodPost, snapshotsPath+"/"+url.PathEscape(name)+"/verify", nil)
-}
-
-// RehearseSnapshot asks this board for a test restore, which starts a temporary server from a snapshot. It waits as
-// long as ctx allows.
-func (c *Client) RehearseSnapshot(ctx context.Context, name string) (Snapshot, error) {
-	return call[Snapshot](ctx, c, http.MethodPost, snapshotsPath+"/"+url.PathEscape(name)+"/rehearse", nil)
-}
-
-// RemoveSnapshot removes one of this board's snapshots. The error wraps ErrRefused if it is the last reliable snapshot
-// of its cluster on this board.
-func (c *Client) RemoveSnapshot(ctx context.Context, name string) error {
-	_, err := call[Snapshot](ctx, c, http.MethodDelete, snapshotsPath+"/"+url.PathEscape(name), nil)
-	return err
-}
-
-// DiscardUpload is like RemoveSnapshot, for a file that the same command has uploaded. The board's event log
-// distinguishes the two.
-func (c *Client) DiscardUpload(ctx context.Context, name string) error {
-	_, err := call[Snapshot](ctx, c, http.MethodDelete, snapshotsPath+"/"+url.PathEscape(name)+"?uploaded", nil)
-	return err
-}
-
-// withoutTimeout returns a client whose requests are limited only by their context.
-func (c *Client) withoutTimeout() *Client {
-	http := *c.http
-	http.Timeout = 0
-	return &Client{socket: c.socket, http: &http, fleet: c.fleet, note: c.note}
 }

@@ -18,13 +18,6 @@ type Transfer struct {
 	SHA256 string `json:"sha256"` // in hexadecimal
 }
 
-// Transferrer is an Agent that takes part in transfers.
-type Transferrer interface {
-	Transfers() *Transfers
-}
-
-const transfersPath = "/v1/transfers"
-
 // uploadProgress is the response to every request about an upload.
 type uploadProgress struct {
 	Received int64 `json:"received"`
@@ -37,25 +30,27 @@ func describeTransfer(id string, file io.Reader) (Transfer, error) {
 	return Transfer{ID: id, Size: size, SHA256: hex.EncodeToString(sum.Sum(nil))}, err
 }
 
-func handleTransfers(mux *http.ServeMux, all *Transfers) {
-	accept(mux, transfersPath, maxRequest, func(_ context.Context, t Transfer) (uploadProgress, error) {
+// HandleTransfers serves [Client.Fetch] and [Client.Upload] with the board's files.
+func (s *Server) HandleTransfers(all *Transfers) {
+	s.transfers = all
+	s.Handle(beginUpload, func(_ context.Context, t Transfer) (uploadProgress, error) {
 		return uploadProgress{}, all.expect(t)
 	})
-	handle := func(method, suffix string, serve func(http.ResponseWriter, *http.Request, *heldFile)) {
-		mux.HandleFunc(method+" "+transfersPath+"/{name}"+suffix, func(w http.ResponseWriter, r *http.Request) {
+	withFile := func(r route, serve func(http.ResponseWriter, *http.Request, *heldFile)) {
+		s.handle(r, func(w http.ResponseWriter, r *http.Request) {
 			file, err := all.use(r.PathValue("name"))
 			if err != nil {
-				reply(w, nil, err)
+				fail(w, err)
 				return
 			}
 			defer all.done(file)
 			serve(w, r, file)
 		})
 	}
-	handle(http.MethodGet, "", func(w http.ResponseWriter, _ *http.Request, file *heldFile) {
+	withFile(getUpload.route, func(w http.ResponseWriter, _ *http.Request, file *heldFile) {
 		reply(w, file.progress(), nil)
 	})
-	handle(http.MethodPut, "/file", func(w http.ResponseWriter, r *http.Request, file *heldFile) {
+	withFile(uploadFile, func(w http.ResponseWriter, r *http.Request, file *heldFile) {
 		offset, err := strconv.ParseInt(r.URL.Query().Get("offset"), 10, 64)
 		if err == nil {
 			_, err = io.Copy(io.NewOffsetWriter(file, offset), r.Body)
@@ -64,12 +59,12 @@ func handleTransfers(mux *http.ServeMux, all *Transfers) {
 		// request.
 		reply(w, file.progress(), err)
 	})
-	handle(http.MethodGet, "/file", func(w http.ResponseWriter, r *http.Request, file *heldFile) {
+	withFile(downloadFile, func(w http.ResponseWriter, r *http.Request, file *heldFile) {
 		w.Header().Set("Content-Type", "application/octet-stream")
 		http.ServeContent(w, r, "", time.Time{}, io.NewSectionReader(file, 0, file.Size))
 	})
-	mux.HandleFunc("DELETE "+transfersPath+"/{name}", func(w http.ResponseWriter, r *http.Request) {
-		all.Release(r.PathValue("name"))
-		reply(w, struct{}{}, nil)
+	s.Accept(ReleaseTransfer, func(_ context.Context, id string) error {
+		all.Release(id)
+		return nil
 	})
 }

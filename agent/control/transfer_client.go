@@ -9,21 +9,16 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"sync/atomic"
-	"time"
 
 	"muster/internal/problem"
 )
 
-// releaseTime limits the request that ends a transfer.
-const releaseTime = 5 * time.Second
-
-func transferPath(id string) string { return transfersPath + "/" + url.PathEscape(id) }
-
 // Fetch writes a file that the board has offered, and then releases it. After a gap in the connection it continues with
 // the next byte. What it has written is complete and verified only if it returns nil.
 func (c *Client) Fetch(ctx context.Context, t Transfer, to io.Writer) error {
-	defer c.Release(ctx, t.ID)
+	defer c.Send(ctx, ReleaseTransfer, t.ID)
 	sum, received := sha256.New(), int64(0)
 	err := c.resume(ctx, func() int64 { return received }, func(ctx context.Context) error {
 		if received == t.Size {
@@ -43,32 +38,29 @@ func (c *Client) Fetch(ctx context.Context, t Transfer, to io.Writer) error {
 }
 
 func (c *Client) fetchFrom(ctx context.Context, t Transfer, offset int64, to io.Writer) (int64, error) {
-	req, err := newRequest(ctx, http.MethodGet, transferPath(t.ID)+"/file", nil)
+	req, err := downloadFile.newRequest(ctx, byName.write(t.ID), nil)
 	if err != nil {
 		return 0, err
 	}
 	req.Header.Set("Range", fmt.Sprintf("bytes=%d-", offset))
-	resp, err := c.withoutTimeout().send(req)
+	resp, err := c.do(downloadFile, req, http.StatusPartialContent)
 	if err != nil {
 		return 0, err
 	}
 	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusPartialContent {
-		return 0, failure(resp)
-	}
 	return io.CopyN(to, resp.Body, t.Size-offset)
 }
 
 // Upload sends a file to the board, and returns the ID by which a later request can name it for [Transfers.Open]. After
 // a gap in the connection it continues with the first byte that the board lacks. The caller ends the transfer with
-// [Client.Release], unless Upload fails.
+// [ReleaseTransfer], unless Upload fails.
 func (c *Client) Upload(ctx context.Context, file io.ReaderAt, size int64) (id string, err error) {
 	t, err := describeTransfer(rand.Text(), io.NewSectionReader(file, 0, size))
 	if err != nil {
 		return "", err
 	}
 	if err := c.AcrossGaps(ctx, func(ctx context.Context) error {
-		_, err := submit[uploadProgress](ctx, c, transfersPath, t)
+		_, err := c.Call(ctx, beginUpload, t)
 		return err
 	}); err != nil {
 		return "", err
@@ -77,22 +69,22 @@ func (c *Client) Upload(ctx context.Context, file io.ReaderAt, size int64) (id s
 	// The board confirms bytes only at the start of an attempt, so reading further than before is progress too.
 	progress := func() int64 { return confirmed + source.furthest.Load() }
 	err = c.resume(ctx, progress, func(ctx context.Context) error {
-		board, err := call[uploadProgress](ctx, c, http.MethodGet, transferPath(t.ID), nil)
+		board, err := c.Call(ctx, getUpload, t.ID)
 		if err != nil {
 			return err
 		}
 		if confirmed = board.Received; confirmed == t.Size {
 			return nil
 		}
-		board, err = call[uploadProgress](ctx, c, http.MethodPut, fmt.Sprintf("%s/file?offset=%d", transferPath(t.ID),
-			confirmed), io.NewSectionReader(source, confirmed, t.Size-confirmed))
+		at := url.Values{"name": {t.ID}, "offset": {strconv.FormatInt(confirmed, 10)}}
+		board, err = c.exchange[uploadProgress](ctx, uploadFile, at, io.NewSectionReader(source, confirmed, t.Size-confirmed))
 		if err == nil && board.Received != t.Size {
 			return problem.TransferFailed.Err("the file has become shorter during the upload")
 		}
 		return err
 	})
 	if err != nil {
-		c.Release(ctx, t.ID)
+		c.Send(ctx, ReleaseTransfer, t.ID)
 		return "", fmt.Errorf("the upload did not finish: %w", err)
 	}
 	return t.ID, nil
@@ -107,13 +99,4 @@ type readMark struct {
 func (m *readMark) ReadAt(p []byte, offset int64) (int, error) {
 	m.furthest.Store(max(m.furthest.Load(), offset))
 	return m.ReaderAt.ReadAt(p, offset)
-}
-
-// Release frees the board's end of a transfer, even if ctx has ended. Its error can be ignored, because the board
-// also does that by itself.
-func (c *Client) Release(ctx context.Context, id string) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTime)
-	defer cancel()
-	_, err := call[struct{}](ctx, c, http.MethodDelete, transferPath(id), nil)
-	return err
 }

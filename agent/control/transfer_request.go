@@ -22,10 +22,10 @@ func (c *Client) sendFile(ctx context.Context, file io.Reader,
 	send func(ctx context.Context, query url.Values, body io.Reader) error) error {
 	whole, ok := file.(*io.SectionReader)
 	if !ok || c.socket != "" {
-		return send(ctx, url.Values{}, file)
+		return send(ctx, nil, file)
 	}
 	directly := func(ctx context.Context) error {
-		return send(ctx, url.Values{}, io.NewSectionReader(whole, 0, whole.Size()))
+		return send(ctx, nil, io.NewSectionReader(whole, 0, whole.Size()))
 	}
 	if whole.Size() <= smallUpload {
 		return c.AcrossGaps(ctx, directly)
@@ -37,22 +37,22 @@ func (c *Client) sendFile(ctx context.Context, file io.Reader,
 	if err != nil {
 		return err
 	}
-	defer c.Release(ctx, id)
+	defer c.Send(ctx, ReleaseTransfer, id)
 	return c.AcrossGaps(ctx, func(ctx context.Context) error { return send(ctx, url.Values{uploadKey: {id}}, nil) })
 }
 
 // receiveFile registers a route for [Client.sendFile]. The handler reads the file from the request's body, and may close
-// that to free the disk. all is nil for an agent without transfers.
-func receiveFile(mux *http.ServeMux, pattern string, all *Transfers, handle http.HandlerFunc) {
-	mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-		id := r.URL.Query().Get(uploadKey)
+// that to free the disk.
+func (s *Server) receiveFile(at route, handle http.HandlerFunc) {
+	s.handle(at, func(w http.ResponseWriter, r *http.Request) {
+		id, all := r.URL.Query().Get(uploadKey), s.transfers
 		if id == "" || all == nil {
 			handle(w, r)
 			return
 		}
 		file, err := all.Open(id)
 		if err != nil {
-			reply(w, nil, err)
+			fail(w, err)
 			return
 		}
 		defer file.Close()

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"muster/internal/problem"
-	"muster/internal/signed"
 )
 
 func whole(content []byte) io.Reader {
@@ -39,8 +38,6 @@ func (l *loseResponse) RoundTrip(req *http.Request) (*http.Response, error) {
 // onceStarter accepts one rollout file.
 type onceStarter struct{ got []byte }
 
-func (*onceStarter) CheckSigned(context.Context, signed.Envelope) (string, error) { return "", nil }
-
 func (s *onceStarter) StartSigned(_ context.Context, bundle io.Reader) (err error) {
 	if s.got != nil {
 		return problem.SignedRepeated.Refuses("already used").Err()
@@ -52,25 +49,25 @@ func (s *onceStarter) StartSigned(_ context.Context, bundle io.Reader) (err erro
 func TestRolloutStartsOverAPoorLink(t *testing.T) {
 	for name, c := range map[string]struct {
 		size    int
-		prepare func(*testing.T, *poorLink, Starter)
+		prepare func(*testing.T, *poorLink, *onceStarter)
 	}{
-		"gaps in the upload": {2 * smallUpload, func(_ *testing.T, l *poorLink, _ Starter) { l.every = 100_000 }},
-		"a lost response": {2 * smallUpload, func(_ *testing.T, l *poorLink, _ Starter) {
-			l.next = &loseResponse{RoundTripper: l.next, path: startSignedPath}
+		"gaps in the upload": {2 * smallUpload, func(_ *testing.T, l *poorLink, _ *onceStarter) { l.every = 100_000 }},
+		"a lost response": {2 * smallUpload, func(_ *testing.T, l *poorLink, _ *onceStarter) {
+			l.next = &loseResponse{RoundTripper: l.next, path: "/v1/rollout/start"}
 		}},
-		"a reboot with a full disk": {1000, func(_ *testing.T, l *poorLink, _ Starter) {
+		"a reboot with a full disk": {1000, func(_ *testing.T, l *poorLink, _ *onceStarter) {
 			l.board.Stage = func(int64) (string, error) { return "", errors.New("not enough disk space") }
 		}},
-		"a board with 0.6.0": {2 * smallUpload, func(t *testing.T, l *poorLink, s Starter) {
-			mux := http.NewServeMux()
-			handleSignedRequests(mux, s, nil)
-			l.next = httptest.NewTestServer(t, mux).Client().Transport
+		"a board with 0.6.0": {2 * smallUpload, func(t *testing.T, l *poorLink, s *onceStarter) {
+			var routes Server
+			routes.HandleStartSigned(s.StartSigned)
+			l.next = httptest.NewTestServer(t, routes.Handler()).Client().Transport
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l, starter, bundle := newPoorLink(t, 0, time.Minute), &onceStarter{}, noise(c.size)
-				handleSignedRequests(l.mux, starter, l.board)
+				l.routes.HandleStartSigned(starter.StartSigned)
 				c.prepare(t, l, starter)
 				if err := l.client.StartSigned(t.Context(), whole(bundle)); err != nil || !bytes.Equal(starter.got, bundle) {
 					t.Fatalf("%d of %d bytes arrived: %v", len(starter.got), len(bundle), err)
@@ -90,10 +87,7 @@ func TestRolloutStartsOverAPoorLink(t *testing.T) {
 }
 
 // lender counts the snapshots that it holds.
-type lender struct {
-	fake
-	held atomic.Int32
-}
+type lender struct{ held atomic.Int32 }
 
 func (l *lender) HoldSnapshot(ctx context.Context, _ io.Reader) (Snapshot, error) {
 	l.held.Add(1)
@@ -104,8 +98,8 @@ func (l *lender) HoldSnapshot(ctx context.Context, _ io.Reader) (Snapshot, error
 func TestRepeatedImportEndsTheFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, board := newPoorLink(t, 0, 0), &lender{}
-		handleSnapshots(l.mux, board, l.board)
-		l.next = &loseResponse{RoundTripper: l.next, path: snapshotsPath}
+		l.routes.HandleImports(nil, board.HoldSnapshot, nil)
+		l.next = &loseResponse{RoundTripper: l.next, path: "/v1/snapshots"}
 		ctx, end := context.WithCancel(t.Context())
 		if _, err := l.client.HoldSnapshot(ctx, whole(noise(2*smallUpload))); err != nil {
 			t.Fatal(err)
@@ -121,12 +115,7 @@ func TestRepeatedImportEndsTheFirst(t *testing.T) {
 }
 
 // slowPacker needs an hour for a snapshot.
-type slowPacker struct {
-	board   *Transfers
-	running atomic.Int32
-}
-
-func (p *slowPacker) Transfers() *Transfers { return p.board }
+type slowPacker struct{ running atomic.Int32 }
 
 func (p *slowPacker) PackSnapshot(ctx context.Context, _ string) (Snapshot, io.ReadSeekCloser, error) {
 	number := p.running.Add(1)
@@ -142,8 +131,8 @@ func (p *slowPacker) PackSnapshot(ctx context.Context, _ string) (Snapshot, io.R
 func TestSnapshotIsPreparedOnceInSpiteOfGaps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newPoorLink(t, 0, 0)
-		handleSnapshotOffers(l.mux, &slowPacker{board: l.board})
-		l.next = &loseResponse{RoundTripper: l.next, path: offersPath}
+		l.routes.HandleSnapshotOffers(new(slowPacker).PackSnapshot)
+		l.next = &loseResponse{RoundTripper: l.next, path: "/v1/offers"}
 		go func() {
 			for range 5 {
 				time.Sleep(10 * time.Minute)
@@ -167,8 +156,8 @@ func TestPreparationEndsWithItsClient(t *testing.T) {
 	for name, killed := range map[string]bool{"Ctrl-C": false, "the laptop disappears": true} {
 		synctest.Test(t, func(t *testing.T) {
 			l := newPoorLink(t, 0, 0)
-			packer := &slowPacker{board: l.board}
-			handleSnapshotOffers(l.mux, packer)
+			packer := new(slowPacker)
+			l.routes.HandleSnapshotOffers(packer.PackSnapshot)
 			ctx, interrupt := context.WithCancel(t.Context())
 			go l.client.OfferSnapshot(ctx, "")
 			time.Sleep(time.Minute)

@@ -21,7 +21,7 @@ import (
 type poorLink struct {
 	board  *Transfers
 	client *Client
-	mux    *http.ServeMux
+	routes Server
 	next   http.RoundTripper
 	every  int // bytes between two gaps; 0: it never breaks
 	gap    time.Duration
@@ -37,9 +37,10 @@ func newPoorLink(t *testing.T, every int, gap time.Duration) *poorLink {
 	dir := t.TempDir()
 	l := &poorLink{every: every, gap: gap, onGap: func() {},
 		board: &Transfers{Stage: func(int64) (string, error) { return dir, nil }}}
-	l.mux = http.NewServeMux()
-	handleTransfers(l.mux, l.board)
-	l.next = httptest.NewTestServer(t, l.mux).Client().Transport
+	l.routes.HandleTransfers(l.board)
+	l.next = httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		l.routes.Handler().ServeHTTP(w, r) // a test may have added routes
+	})).Client().Transport
 	l.client = NewLoginClient(l, func(string) { l.notes++ })
 	t.Cleanup(func() {
 		if left, _ := os.ReadDir(dir); len(left) > 0 {
@@ -150,7 +151,7 @@ func TestTransfersResume(t *testing.T) {
 				return nil, err
 			}
 			defer file.Close()
-			l.client.Release(t.Context(), id)
+			l.client.Send(t.Context(), ReleaseTransfer, id)
 			return io.ReadAll(file)
 		},
 	}

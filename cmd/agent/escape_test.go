@@ -14,9 +14,14 @@ import (
 )
 
 // oddAgent has odd text in its lists.
-type oddAgent struct {
-	control.Keeper
-	control.Issuer
+type oddAgent struct{}
+
+func (f oddAgent) Register(s *control.Server) {
+	s.Answer(control.GetSnapshots, f.Snapshots)
+	s.Answer(control.GetArchive, f.Archive)
+	s.HandleRestore(f.Restore)
+	s.Answer(control.GetCertificates, f.Certificates)
+	s.Answer(control.GetUsers, f.Users)
 }
 
 func (oddAgent) Snapshots(context.Context) (control.Snapshots, error) {
@@ -54,7 +59,7 @@ func serveOdd(t *testing.T, a *clitest.Harness) {
 	events := []control.Event{{Number: 1, Name: "restart", Text: agenttest.ControlCharacters,
 		Hint: agenttest.ControlCharacters}}
 	agenttest.Serve(t, a.RunDir,
-		&agenttest.Agent{Statuses: []control.Status{s}, EventLog: events, Keeper: oddAgent{}, Issuer: oddAgent{},
+		&agenttest.Agent{Statuses: []control.Status{s}, EventLog: events, More: oddAgent{},
 			Explanation:    control.Explanation{Why: agenttest.ControlCharacters, Saw: []string{agenttest.ControlCharacters}},
 			RecoverySource: control.RecoverySource{Name: agenttest.ControlCharacters, Why: agenttest.ControlCharacters},
 			BoardReports: control.Reports{Silent: []string{agenttest.ControlCharacters},

@@ -185,7 +185,7 @@ func startHintBoard(t *testing.T) *hintBoard {
 
 func (b *hintBoard) connect(t *testing.T) {
 	t.Helper()
-	access, err := b.client.Access(t.Context())
+	access, err := b.client.Ask(t.Context(), control.GetAccess)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ var boardActions = peer.Kind[actionMessage]{Key: "recall", Value: "action", Fiel
 
 func (m actionMessage) Call() (id string, isAnswer bool) { return fmt.Sprint(m.Number), m.Answer }
 
-// ActionState implements [control.Actor].
+// ActionState handles [control.GetActionState].
 func (s *Server) ActionState(ctx context.Context, board control.BoardRef) (state control.ActionState, err error) {
 	v, err := s.awaitView()
 	if err != nil {
@@ -62,7 +62,7 @@ func (s *Server) ActionState(ctx context.Context, board control.BoardRef) (state
 	return state, json.NewDecoder(io.LimitReader(r, maxBugReport)).Decode(&state)
 }
 
-// Act implements [control.Actor].
+// Act handles [control.Act].
 func (s *Server) Act(ctx context.Context, r control.ActionRequest) error {
 	v, err := s.awaitView()
 	if err != nil {

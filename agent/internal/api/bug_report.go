@@ -45,7 +45,7 @@ func (m bugReportMessage) Call() (id string, isAnswer bool) {
 	return fmt.Sprint(m.Number), m.Dossier != nil || m.Gzip != nil || m.Failure != ""
 }
 
-// Dossier implements control.Collector.
+// Dossier handles [control.GetDossier].
 func (s *Server) Dossier(ctx context.Context, board string) (d control.Dossier, err error) {
 	v, err := s.awaitView()
 	if err != nil {

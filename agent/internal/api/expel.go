@@ -28,12 +28,11 @@ func justStarted() problem.Problem {
 }
 
 // Expel starts a rotation of the secret that excludes some boards, and returns which boards get the new secret.
-func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Followers, refusal string, err error) {
-	who, err = s.expel(ctx, e, profiles.Secret{})
-	return who, "", err
+func (s *Server) Expel(ctx context.Context, e control.Expulsion) (control.Followers, error) {
+	return s.expel(ctx, e, profiles.Secret{})
 }
 
-// ChangeSecret implements [control.Rekeyer].
+// ChangeSecret handles [control.Client.ChangeSecret].
 func (s *Server) ChangeSecret(ctx context.Context, next profiles.Secret, expelled []string) error {
 	if len(expelled) == 0 {
 		return s.confirmQuorum(ctx, s.give(ctx, Request{Kind: bootstrap.RequestRotate, Secret: next}))
@@ -42,7 +41,7 @@ func (s *Server) ChangeSecret(ctx context.Context, next profiles.Secret, expelle
 	return err
 }
 
-// NextSecret implements [control.Rekeyer].
+// NextSecret handles [control.Client.NextSecret].
 func (s *Server) NextSecret(context.Context) (profiles.Secret, error) {
 	v, err := s.inFleet()
 	switch {

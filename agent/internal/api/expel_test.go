@@ -35,10 +35,10 @@ func TestExpelFindsAGoneStandbyByItsName(t *testing.T) {
 		case <-t.Context().Done():
 		}
 	}()
-	if _, _, err := s.Expel(t.Context(), control.Expulsion{Boards: []string{"old-name"}}); err == nil {
+	if _, err := s.Expel(t.Context(), control.Expulsion{Boards: []string{"old-name"}}); err == nil {
 		t.Fatalf("a living board was expelled under a former name: %v", expelled)
 	}
-	if _, _, err := s.Expel(t.Context(), control.Expulsion{Boards: []string{"stolen"}, Check: true}); err != nil ||
+	if _, err := s.Expel(t.Context(), control.Expulsion{Boards: []string{"stolen"}, Check: true}); err != nil ||
 		!slices.Equal(expelled, []string{"b"}) {
 		t.Errorf("expelled %v: %v", expelled, err)
 	}

@@ -14,7 +14,7 @@ import (
 	"muster/internal/spelling"
 )
 
-// Forget implements control.Forgetter.
+// Forget handles [control.Forget].
 func (s *Server) Forget(ctx context.Context, request control.Forgetting) (done control.Forgotten, err error) {
 	v, err := s.awaitView()
 	if err != nil {

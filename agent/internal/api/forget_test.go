@@ -17,7 +17,7 @@ func TestAMistypedBoardGetsASuggestion(t *testing.T) {
 	v.Peers = append(v.State.Peers, bootstrap.Peer{ID: "c", Name: "attic", Left: true})
 	s.Publish(v)
 	_, _, forget := v.toForget("pi4")
-	_, _, expel := s.Expel(t.Context(), control.Expulsion{Boards: []string{"pi4"}})
+	_, expel := s.Expel(t.Context(), control.Expulsion{Boards: []string{"pi4"}})
 	for verb, refusal := range map[string]string{"forget": forget.Text(), "expel": problem.Refused(expel).Text(),
 		"recover --from": v.mistypedBoards(control.Recovery{From: "pi4"}),
 		"recover --gone": v.mistypedBoards(control.Recovery{Gone: []string{"pi-1", "pi4"}})} {

@@ -40,7 +40,7 @@ func (s *Server) UseLog(store *logs.Store) {
 	}
 }
 
-// Logs implements control.LogReader. A request for this board's log needs no view, so it works while the loop is stuck.
+// Logs handles [control.GetLogs]. A request for this board's log needs no view, so it works while the loop is stuck.
 func (s *Server) Logs(ctx context.Context, q control.LogQuery) (page control.LogPage, err error) {
 	if q.Board == "" {
 		return s.ownLog(q)

@@ -35,7 +35,7 @@ func TestLogOfABoardThatCannotSendIt(t *testing.T) {
 func TestStatusSocketHasNoLog(t *testing.T) {
 	router, _ := peertest.Capture()
 	s := NewServer(router)
-	for handler, served := range map[*http.ServeMux]bool{control.Handler(s): true, control.StatusHandler(public{s}): false} {
+	for handler, served := range map[*http.ServeMux]bool{s.routes().Handler(): true, s.statusHandler(): false} {
 		if _, route := handler.Handler(httptest.NewRequest(http.MethodGet, "/v1/logs", nil)); (route != "") != served {
 			t.Errorf("route %q, want it served: %v", route, served)
 		}

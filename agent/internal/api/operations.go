@@ -16,7 +16,7 @@ import (
 // resumedPatience is how long a deletion that the board resumes by itself may make no progress.
 const resumedPatience = 2 * time.Minute
 
-// Operations implements [control.Tracker].
+// Operations handles [control.GetOperations].
 func (s *Server) Operations(context.Context) (control.Operations, error) {
 	v, err := s.inFleet()
 	if err != nil {

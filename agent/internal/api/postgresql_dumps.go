@@ -17,24 +17,27 @@ func (s *Server) databaseView() (*View, error) {
 	return v, err
 }
 
-// StartDump implements [control.Dumper].
+// StartDump handles [control.StartDump].
 func (s *Server) StartDump(_ context.Context, id string) error {
 	v, err := s.databaseView()
 	if err != nil {
 		return err
 	}
-	return s.dumps.Start(v.DatabaseWatch, id, v.Dir, s.Transfers())
+	return s.dumps.Start(v.DatabaseWatch, id, v.Dir, &s.transfers)
 }
 
-// DumpProgress implements [control.Dumper].
-func (s *Server) DumpProgress(ctx context.Context, id string, part int) (control.DumpProgress, error) {
-	return s.dumps.Progress(ctx, id, part)
+// DumpProgress handles [control.GetDumpProgress].
+func (s *Server) DumpProgress(ctx context.Context, part control.DumpPart) (control.DumpProgress, error) {
+	return s.dumps.Progress(ctx, part.ID, part.Number)
 }
 
-// EndDump implements [control.Dumper].
-func (s *Server) EndDump(id string) { s.dumps.End(id) }
+// EndDump handles [control.EndDump].
+func (s *Server) EndDump(_ context.Context, id string) error {
+	s.dumps.End(id)
+	return nil
+}
 
-// Load implements [control.Dumper].
+// Load handles [control.GetLoadState] and [control.StartLoad]. It only checks, unless the request names an upload.
 func (s *Server) Load(ctx context.Context, l control.Loading) (control.LoadState, error) {
 	v, err := s.databaseView()
 	if err != nil {
@@ -43,17 +46,20 @@ func (s *Server) Load(ctx context.Context, l control.Loading) (control.LoadState
 	if l.Upload == "" {
 		return s.loader.State(ctx, v.DatabaseWatch, l)
 	}
-	file, err := s.Transfers().Open(l.Upload)
+	file, err := s.transfers.Open(l.Upload)
 	if err != nil {
 		return control.LoadState{}, err
 	}
 	return s.loader.Start(func() *databasewatch.Watch { return s.Current().DatabaseWatch }, l, file)
 }
 
-// ForgetLoad implements [control.Dumper].
-func (s *Server) ForgetLoad(checksum string) { s.loader.Forget(checksum) }
+// ForgetLoad handles [control.ForgetLoad].
+func (s *Server) ForgetLoad(_ context.Context, checksum string) error {
+	s.loader.Forget(checksum)
+	return nil
+}
 
-// NoteDumpExport implements [control.Dumper].
+// NoteDumpExport handles [control.NoteDumpExport].
 func (s *Server) NoteDumpExport(_ context.Context, e control.DumpExport) error {
 	v, err := s.databaseView()
 	if err != nil {

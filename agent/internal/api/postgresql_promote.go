@@ -7,7 +7,7 @@ import (
 	"muster/agent/postgresql/decision"
 )
 
-// Promote implements control.Promoter.
+// Promote handles [control.Promote].
 func (s *Server) Promote(ctx context.Context, request control.Promotion) (decision.Choice, error) {
 	v, err := s.inFleet()
 	if err != nil {

@@ -26,9 +26,9 @@ type ForwardedRecovery struct {
 // Recover requests the creation of a new cluster. The owner may call it on any board: that board asks all others for
 // their log positions, and forwards the request to the one with the newest source. A refusal is an error: see
 // [problem.Refused].
-func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.RecoverySource, refusal string, err error) {
+func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.RecoverySource, err error) {
 	if r.Cancel {
-		return control.RecoverySource{Here: true}, "", s.give(ctx, Request{Kind: bootstrap.RequestRecover, Cancel: true})
+		return control.RecoverySource{Here: true}, s.give(ctx, Request{Kind: bootstrap.RequestRecover, Cancel: true})
 	}
 	if !r.Check {
 		s.uploads.claim(r.From)
@@ -38,7 +38,7 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.Re
 		p.Fault += s.view.Load().mistypedBoards(r)
 		err = p.Err()
 	}
-	return by, "", err
+	return by, err
 }
 
 func (s *Server) requestRecovery(ctx context.Context, r control.Recovery) (by control.RecoverySource, err error) {

@@ -15,10 +15,10 @@ func TestRefusalAssertsNoQuorumThatDoesNotAnswer(t *testing.T) {
 	s.Publish(&View{Dir: t.TempDir()})
 	recovery := func() error {
 		go func() { <-s.RollCalls <- nil }()
-		_, _, err := s.Recover(t.Context(), control.Recovery{Check: true})
+		_, err := s.Recover(t.Context(), control.Recovery{Check: true})
 		return err
 	}
-	yield := func() error { _, err := s.Request(t.Context(), bootstrap.RequestYield); return err }
+	yield := func() error { return s.Request(t.Context(), bootstrap.RequestYield) }
 	for _, c := range []struct {
 		request    func() error
 		loop, want *problem.Cause

@@ -21,7 +21,7 @@ func (u *uploads) claim(name string) {
 	delete(u.waiting, name)
 }
 
-// PrepareUpload implements [control.UploadPreparer].
+// PrepareUpload handles [control.PrepareUpload].
 func (s *Server) PrepareUpload(ctx context.Context, u control.Upload) (control.UploadEffects, error) {
 	backups, err := s.backups()
 	if err != nil {
@@ -30,7 +30,7 @@ func (s *Server) PrepareUpload(ctx context.Context, u control.Upload) (control.U
 	return backups.PrepareUpload(ctx, u)
 }
 
-// HoldForRecovery implements [control.RecoveryHolder].
+// HoldForRecovery handles [control.Client.HoldForRecovery].
 func (s *Server) HoldForRecovery(ctx context.Context, file io.Reader) (control.Snapshot, error) {
 	backups, err := s.backups()
 	if err != nil {

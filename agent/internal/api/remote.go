@@ -13,7 +13,7 @@ import (
 
 // Visitors returns what serves machines that are no boards, on the connections that gossip hands over.
 func (s *Server) Visitors() func(net.Conn, func()) {
-	return control.NewRemoteServer(control.RemoteChangesHandler(s, s.directory, s), s.identity).Visit
+	return control.NewRemoteServer(s.routes().RemoteHandler(s), s.identity).Visit
 }
 
 // identity admits the next secret as soon as this board has it, so that whoever has requested an expulsion can be told

@@ -41,7 +41,7 @@ func (s *Server) Editions(ctx context.Context) (control.Editions, error) {
 	return s.Rollouts.Editions(), nil
 }
 
-// Profile implements [control.Profiler].
+// Profile handles [control.GetProfile].
 func (s *Server) Profile(ctx context.Context) (control.BoardProfile, error) {
 	v, err := s.inFleet()
 	if err == nil {
@@ -75,11 +75,11 @@ func (s *Server) Apply(ctx context.Context, a control.EditionRequest) (string, e
 }
 
 // Resume frees the lock of a halted rollout, or cancels the change.
-func (s *Server) Resume(ctx context.Context, cancel bool) ([]string, error) {
+func (s *Server) Resume(ctx context.Context, r control.Resumption) ([]string, error) {
 	if _, err := s.Rollout(ctx); err != nil {
 		return nil, err
 	}
-	return s.Rollouts.Resume(ctx, cancel)
+	return s.Rollouts.Resume(ctx, r.Cancel)
 }
 
 // Confirm lets the last member take a new minor version of etcd.

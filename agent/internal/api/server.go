@@ -10,6 +10,7 @@ package api
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"sync"
 	"sync/atomic"
@@ -32,7 +33,7 @@ import (
 // firstViewTimeout is how long a request waits for the first decision after a start.
 const firstViewTimeout = 5 * time.Second
 
-// Server implements control.Agent. It is the only link between request goroutines and the loop.
+// Server handles the routes of package control. It is the only link between request goroutines and the loop.
 type Server struct {
 	view     atomic.Pointer[View]
 	decided  chan struct{} // closed by the first Publish
@@ -111,12 +112,12 @@ func (s *Server) Explain(context.Context) (control.Explanation, error) {
 }
 
 // State returns the input of the current decision.
-func (s *Server) State(context.Context) (any, error) {
+func (s *Server) State(context.Context) (json.RawMessage, error) {
 	v, err := s.awaitView()
 	if err != nil {
 		return nil, err
 	}
-	return v.State, nil
+	return json.Marshal(v.State)
 }
 
 // Access returns the endpoints and certificates for a client on this board.
@@ -142,13 +143,13 @@ func (s *Server) Events(_ context.Context, after uint64) ([]control.Event, error
 }
 
 // Request submits a command to the loop, which may refuse it with an error.
-func (s *Server) Request(ctx context.Context, kind bootstrap.Request) (refusal string, err error) {
-	return "", s.confirmQuorum(ctx, s.give(ctx, Request{Kind: kind}))
+func (s *Server) Request(ctx context.Context, kind bootstrap.Request) error {
+	return s.confirmQuorum(ctx, s.give(ctx, Request{Kind: kind}))
 }
 
-// RestartAwaited implements [control.Restarter].
-func (s *Server) RestartAwaited(ctx context.Context) (refusal string, err error) {
-	return "", s.give(ctx, Request{Kind: bootstrap.RequestRestart, Awaited: true})
+// Restart submits a restart to the loop.
+func (s *Server) Restart(ctx context.Context, r control.RestartRequest) error {
+	return s.give(ctx, Request{Kind: bootstrap.RequestRestart, Awaited: r.Awaited})
 }
 
 // awaitView returns the current view, and waits up to firstViewTimeout for the first.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"time"
 
 	"muster/agent/control"
 	"muster/agent/internal/backup"
@@ -105,7 +104,7 @@ func (s *Server) ReadSnapshot(_ context.Context, name string, to io.Writer) erro
 	return backups.Read(name, to)
 }
 
-// PackSnapshot implements [control.SnapshotPacker].
+// PackSnapshot handles [control.Client.OfferSnapshot].
 func (s *Server) PackSnapshot(ctx context.Context, name string) (control.Snapshot, io.ReadSeekCloser, error) {
 	backups, err := s.backups()
 	if err != nil {
@@ -124,12 +123,12 @@ func (s *Server) NoteExport(_ context.Context, e control.Export) error {
 }
 
 // Moment finds a revision in the cluster's history.
-func (s *Server) Moment(ctx context.Context, revision int64, ago time.Duration) (control.Moment, error) {
+func (s *Server) Moment(ctx context.Context, q control.MomentQuery) (control.Moment, error) {
 	backups, err := s.backups()
 	if err != nil {
 		return control.Moment{}, err
 	}
-	return backups.Moment(ctx, revision, ago)
+	return backups.Moment(ctx, q.Revision, q.Ago)
 }
 
 // Archive lists the data directories that this board has archived.

@@ -47,41 +47,13 @@ func Listen(runDir string) (Sockets, error) {
 	return Sockets{all, newConnLimiter(status, StatusConnections, userOf)}, nil
 }
 
-// daemon is control.Agent with all its optional interfaces. Package control finds those by type assertion, so without
-// this list a changed signature would silently remove a route.
-type daemon interface {
-	control.Agent
-	control.Collector
-	control.Deleter
-	control.Dismisser
-	control.Exporter
-	control.Dumper
-	control.Promoter
-	control.Forgetter
-	control.Historian
-	control.Holder
-	control.LogReader
-	control.Profiler
-	control.RecoveryHolder
-	control.Rekeyer
-	control.Restarter
-	control.Roller
-	control.SnapshotPacker
-	control.Starter
-	control.Actor
-	control.Prober
-	control.Tracker
-	control.Transferrer
-	control.UploadPreparer
-}
-
 // Serve serves both sockets until ctx ends.
-func (s Sockets) Serve(ctx context.Context, a daemon, runDir string, log zerolog.Logger) {
+func (s Sockets) Serve(ctx context.Context, daemon *Server, runDir string, log zerolog.Logger) {
 	var serving sync.WaitGroup
 	defer serving.Wait()
 	path := control.SocketPath(runDir)
-	serving.Go(func() { serveOn(ctx, s.status, control.StatusHandler(public{a}), control.StatusSocketPath(path), log) })
-	serveOn(ctx, s.control, control.Handler(a), path, log)
+	serving.Go(func() { serveOn(ctx, s.status, daemon.statusHandler(), control.StatusSocketPath(path), log) })
+	serveOn(ctx, s.control, daemon.routes().Handler(), path, log)
 }
 
 // listenAt creates a socket under a temporary name, and renames it to path once its mode is set.

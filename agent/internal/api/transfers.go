@@ -1,12 +1,6 @@
 package api
 
-import (
-	"muster/agent/control"
-	"muster/agent/snapshots"
-)
-
-// Transfers implements [control.Transferrer].
-func (s *Server) Transfers() *control.Transfers { return &s.transfers }
+import "muster/agent/snapshots"
 
 func (s *Server) stageUpload(size int64) (dir string, err error) {
 	v, err := s.awaitView()

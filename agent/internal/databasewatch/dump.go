@@ -122,7 +122,7 @@ func (p offeredPart) Close() error {
 	return p.File.Close()
 }
 
-// Progress implements [control.Dumper.DumpProgress].
+// Progress answers [control.GetDumpProgress].
 func (d *FreshDumps) Progress(ctx context.Context, id string, part int) (control.DumpProgress, error) {
 	d.mu.Lock()
 	job := d.jobs[id]

@@ -65,7 +65,7 @@ func Prepare(ctx context.Context, app *cli.App, key ownerkey.Options, a signed.A
 	if r.key, err = key.Load(ctx, app); err != nil {
 		return nil, r.orLogIn(err)
 	}
-	r.Before, err = app.Client().ActionState(ctx, r.board)
+	r.Before, err = app.Client().Call(ctx, control.GetActionState, r.board)
 	switch {
 	case err != nil && !board.Alive:
 		return nil, exit.New(exit.NoAgent, fmt.Errorf("%s is offline, so nothing was sent", board.Name),
@@ -133,7 +133,7 @@ func (r *Request) Perform(ctx context.Context, yes bool, question string, limit 
 	}
 	running, stop := cli.UntilSignal(ctx)
 	defer stop()
-	if err = r.app.Client().Act(running, control.ActionRequest{Board: r.board, Signed: r.signed}); err != nil {
+	if err = r.app.Client().Send(running, control.Act, control.ActionRequest{Board: r.board, Signed: r.signed}); err != nil {
 		// A refusal is the named board's, so it goes without the name of a board that has passed it on.
 		err = cli.NotAccepted(cmp.Or(problem.Refused(err).Err(), err))
 	} else {

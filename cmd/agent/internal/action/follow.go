@@ -27,7 +27,7 @@ const (
 
 // state returns the board's state, without root's outcome if that belongs to another action.
 func (r *Request) state(ctx context.Context) (control.ActionState, error) {
-	now, err := r.app.Client().ActionState(ctx, r.board)
+	now, err := r.app.Client().Call(ctx, control.GetActionState, r.board)
 	if now.Root.ID != r.signed.ID() {
 		now.Root = signed.Outcome{}
 	}
@@ -83,7 +83,7 @@ func (r *Request) withdraw(ctx context.Context) error {
 	r.app.Note("withdrawing the request")
 	unknown := exit.Fail(fmt.Sprintf("interrupted, but this board has not confirmed the withdrawal. It may be "+
 		"rebooting, or may still reboot within %s", plain.Duration(r.action.Timeout)), problem.ActionMayReboot.Remedy())
-	if r.app.Client().Act(ctx, control.ActionRequest{Board: r.board, Signed: r.signed, Withdraw: true}) != nil {
+	if r.app.Client().Send(ctx, control.Act, control.ActionRequest{Board: r.board, Signed: r.signed, Withdraw: true}) != nil {
 		return unknown
 	}
 	for range poll.Every(ctx, pollEvery) {

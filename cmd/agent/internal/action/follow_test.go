@@ -24,11 +24,15 @@ import (
 
 // board accepts an action, and lets a test say what follows from it and from its withdrawal.
 type board struct {
-	*agenttest.Agent
 	accepted, withdrawn func(*control.ActionState) error
 
 	mu    sync.Mutex
 	state control.ActionState
+}
+
+func (b *board) Register(s *control.Server) {
+	s.Handle(control.GetActionState, b.ActionState)
+	s.Accept(control.Act, b.Act)
 }
 
 func (b *board) ActionState(context.Context, control.BoardRef) (control.ActionState, error) {
@@ -65,7 +69,7 @@ func perform(t *testing.T, a signed.Action, b *board) *exit.Failure {
 	a.Target = signed.Target{Board: "a", Nonce: "n", Boot: "1"}
 	b.state = control.ActionState{Status: agenttest.Healthy(), Target: a.Target, Keys: []string{public.String()}}
 	r := Request{Before: b.state, app: h.App, action: a, key: key}
-	server := &http.Server{Handler: control.Handler(b)}
+	server := &http.Server{Handler: agenttest.Handler(b)}
 	go func() { _ = server.Serve(l) }()
 	defer server.Close()
 	return exit.Of(r.Perform(t.Context(), true, "", time.Minute, func(control.ActionState) bool { return false }))

@@ -2,7 +2,9 @@ package agenttest
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"os"
@@ -40,14 +42,46 @@ type Agent struct {
 	After          []control.Status       // what status says once a request was accepted
 	OnRequest      func(string)           // is called for each request; may be nil
 
-	control.Keeper
-	control.Issuer
-	control.Promoter
+	More Routes // may be nil
+}
+
+// Routes is a part of a fake agent.
+type Routes interface {
+	// Register sets the handlers of the part's routes.
+	Register(*control.Server)
+}
+
+// Register implements [Routes].
+func (f *Agent) Register(s *control.Server) {
+	s.Answer(control.GetStatus, f.Status)
+	s.Answer(control.GetExplanation, f.Explain)
+	s.Answer(control.GetState, f.State)
+	s.Handle(control.GetEvents, f.Events)
+	s.Answer(control.GetReports, f.Reports)
+	s.Answer(control.GetAccess, f.Access)
+	s.Handle(control.Expel, f.Expel)
+	s.Handle(control.Recover, f.Recover)
+	s.HandleCommands(f.Request)
+	s.Accept(control.Restart, func(ctx context.Context, _ control.RestartRequest) error {
+		return f.Request(ctx, bootstrap.RequestRestart)
+	})
+	if f.More != nil {
+		f.More.Register(s)
+	}
+}
+
+// Handler serves the parts' routes as the control socket does. A later part's handler replaces that of an earlier one.
+func Handler(parts ...Routes) http.Handler {
+	s := new(control.Server)
+	for _, part := range parts {
+		part.Register(s)
+	}
+	return s.Handler()
 }
 
 func Serve(t *testing.T, runDir string, f *Agent) *Agent {
 	t.Helper()
-	ServeHandler(t, runDir, control.Handler(f))
+	ServeHandler(t, runDir, Handler(f))
 	return f
 }
 
@@ -87,8 +121,8 @@ func (f *Agent) Explain(context.Context) (control.Explanation, error) {
 	return f.Explanation, nil
 }
 
-func (f *Agent) State(context.Context) (any, error) {
-	return map[string]string{"Row": "restart"}, nil
+func (f *Agent) State(context.Context) (json.RawMessage, error) {
+	return json.RawMessage(`{"Row":"restart"}`), nil
 }
 
 func (f *Agent) Events(_ context.Context, after uint64) ([]control.Event, error) {
@@ -101,25 +135,23 @@ func (f *Agent) Reports(context.Context) (control.Reports, error) { return f.Boa
 
 func (f *Agent) Access(context.Context) (control.Access, error) { return f.EtcdAccess, nil }
 
-func (f *Agent) Expel(ctx context.Context, e control.Expulsion) (who control.Followers, refusal string, err error) {
+func (f *Agent) Expel(ctx context.Context, e control.Expulsion) (who control.Followers, err error) {
 	who.Follow = []string{"board1"}
 	if e.Check {
-		return who, f.Refuse, nil
+		return who, refusal(f.Refuse)
 	}
-	refusal, err = f.Request(ctx, bootstrap.RequestExpel)
-	return who, refusal, err
+	return who, f.Request(ctx, bootstrap.RequestExpel)
 }
 
-func (f *Agent) Recover(ctx context.Context, r control.Recovery) (by control.RecoverySource, refusal string, err error) {
+func (f *Agent) Recover(ctx context.Context, r control.Recovery) (control.RecoverySource, error) {
 	if r.Check {
-		return f.RecoverySource, f.Refuse, nil
+		return f.RecoverySource, refusal(f.Refuse)
 	}
-	refusal, err = f.Request(ctx, bootstrap.RequestRecover)
-	return f.RecoverySource, refusal, err
+	return f.RecoverySource, f.Request(ctx, bootstrap.RequestRecover)
 }
 
 // Request accepts or refuses a request as the real agent does.
-func (f *Agent) Request(_ context.Context, what bootstrap.Request) (refusal string, err error) {
+func (f *Agent) Request(_ context.Context, what bootstrap.Request) error {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
 	if f.OnRequest != nil {
@@ -127,13 +159,21 @@ func (f *Agent) Request(_ context.Context, what bootstrap.Request) (refusal stri
 	}
 	switch {
 	case f.Refuse != "":
-		return f.Refuse, nil
+		return refusal(f.Refuse)
 	case f.Fails:
-		return "", context.Canceled
+		return context.Canceled
 	case f.After != nil:
 		f.Statuses = f.After
 	}
-	return "", nil
+	return nil
+}
+
+// refusal returns nil if there is no reason.
+func refusal(reason string) error {
+	if reason == "" {
+		return nil
+	}
+	return fmt.Errorf("%w: %s", control.ErrRefused, reason)
 }
 
 // Says changes what status says from now on.

@@ -11,7 +11,6 @@ import (
 
 // Issuer issues anything, writes down what it was asked for, and refuses with a reason.
 type Issuer struct {
-	control.Issuer
 	Asked       []string
 	Refuse      string
 	Unconfirmed []string
@@ -20,12 +19,19 @@ type Issuer struct {
 	Files       map[string][]byte // of each certificate; nil: only a key
 }
 
+// Register implements [Routes].
+func (f *Issuer) Register(s *control.Server) {
+	s.Handle(control.IssueCertificate, f.IssueCertificate)
+	s.Handle(control.RevokeCertificates, f.RevokeCertificates)
+	s.Answer(control.GetCertificates, f.Certificates)
+	s.Answer(control.GetUsers, f.Users)
+	s.Answer(control.TurnAccessOn, func(context.Context) (control.Switched, error) { return f.switchAccess(true) })
+	s.Answer(control.TurnAccessOff, func(context.Context) (control.Switched, error) { return f.switchAccess(false) })
+}
+
 func (f *Issuer) did(what string, args ...any) error {
 	f.Asked = append(f.Asked, strings.TrimSpace(what+" "+fmt.Sprint(args...)))
-	if f.Refuse != "" {
-		return fmt.Errorf("%w: %s", control.ErrRefused, f.Refuse)
-	}
-	return nil
+	return refusal(f.Refuse)
 }
 
 func (f *Issuer) IssueCertificate(_ context.Context, app control.Application) (control.Issued, error) {
@@ -42,7 +48,7 @@ func (f *Issuer) RevokeCertificates(_ context.Context, name string) (control.Rev
 	return control.Revoked{Certificates: 2, Unconfirmed: f.Unconfirmed}, f.did("revoke " + name)
 }
 
-func (f *Issuer) SwitchAccess(_ context.Context, on bool) (control.Switched, error) {
+func (f *Issuer) switchAccess(on bool) (control.Switched, error) {
 	return control.Switched{AllKeys: []string{"laptop"}}, f.did("access", on)
 }
 

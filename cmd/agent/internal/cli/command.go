@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"fmt"
 	"regexp"
 	"strings"
@@ -88,13 +87,13 @@ func WithUsage(count cobra.PositionalArgs) cobra.PositionalArgs {
 }
 
 // ListCommand completes a command that prints one answer of the agent, as JSON or by show.
-func ListCommand[T any](a *App, cmd *cobra.Command, ask func(*control.Client, context.Context) (T, error),
+func ListCommand[T any](a *App, cmd *cobra.Command, route control.Route[control.None, T],
 	show func(T) error) *cobra.Command {
 	var format string
 	AddOutputFlag(cmd, &format)
 	cmd.Args = NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		answer, err := ask(a.Client(), cmd.Context())
+		answer, err := a.Client().Ask(cmd.Context(), route)
 		if err != nil {
 			return err
 		}

@@ -22,7 +22,7 @@ func (a *App) EtcdAccess(ctx context.Context) (access control.Access, err error)
 		return a.RemoteAccess(ctx)
 	}
 	for range poll.Every(ctx, 25*time.Millisecond) {
-		access, err = a.Client().Access(ctx)
+		access, err = a.Client().Ask(ctx, control.GetAccess)
 		if err == nil && len(access.Endpoints) > 0 || errors.Is(err, fs.ErrPermission) ||
 			!control.Restarting(a.Global.RunDir) {
 			return access, err

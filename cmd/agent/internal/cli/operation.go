@@ -59,6 +59,11 @@ func (a *App) ConfirmAndPerform(ctx context.Context, o OperationOptions, before 
 	return a.Perform(ctx, o, before, what)
 }
 
+// Sender returns the Send of an [Operation] that is a command without arguments.
+func (a *App) Sender(command control.Command) func(context.Context) error {
+	return func(ctx context.Context) error { return a.Client().Command(ctx, command) }
+}
+
 // Operation is a request to the agent, and how to tell that it was carried out.
 type Operation struct {
 	Send                func(context.Context) error

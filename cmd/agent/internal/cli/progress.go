@@ -69,7 +69,7 @@ func (a *App) Follow(ctx context.Context, describe func(control.Status) string, 
 // sameReasons tells whether the agent is where it was at that status, for the same
 // reasons, by its own knowledge.
 func sameReasons(ctx context.Context, client *control.Client, s control.Status) bool {
-	e, err := client.Explain(ctx)
+	e, err := client.Ask(ctx, control.GetExplanation)
 	return err == nil && e.State == s.Board.State && e.Why == s.Board.Why && e.Since.Equal(s.Board.Since)
 }
 

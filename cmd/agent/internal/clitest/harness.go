@@ -109,7 +109,7 @@ func (a *Harness) Run(ctx context.Context, args []string) int { return a.Program
 func (a *Harness) WithIssuer(t *testing.T) (*Harness, *agenttest.Issuer) {
 	t.Chdir(t.TempDir())
 	f := &agenttest.Issuer{}
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: f, Statuses: []control.Status{agenttest.NoProfile()}})
+	agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: f, Statuses: []control.Status{agenttest.NoProfile()}})
 	return a, f
 }
 

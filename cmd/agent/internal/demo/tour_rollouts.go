@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/agent/control"
 	"muster/internal/rollout"
 	"muster/profiles"
 )
@@ -29,7 +30,7 @@ func (f *fleet) tourRollouts(ctx context.Context, w *workspace) error {
 		return nil
 	}
 	from, p := f.boards[0], *w.profile
-	reports, err := from.client.Reports(ctx)
+	reports, err := from.client.Ask(ctx, control.GetReports)
 	if err != nil {
 		return err
 	}

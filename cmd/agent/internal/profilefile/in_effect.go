@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"muster/agent/control"
 	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/cmd/agent/internal/cli"
@@ -63,7 +64,7 @@ func BoardProfile(ctx context.Context, a *cli.App) (p *profiles.Profile, origins
 
 // remoteProfile reads a board's profile file, with the secret of --profile, and its edition.
 func remoteProfile(ctx context.Context, a *cli.App) (*profiles.Profile, rollout.Overlay, error) {
-	said, err := a.Client().Profile(ctx)
+	said, err := a.Client().Ask(ctx, control.GetProfile)
 	if err != nil {
 		return nil, said.Overlay, err
 	}

@@ -73,7 +73,7 @@ func AskFleet(ctx context.Context, a *cli.App) (Fleet, error) {
 		return Fleet{}, err
 	}
 	fleet := FleetOf(status, nil)
-	if reports, err := a.Client().Reports(ctx); err == nil { // otherwise the architecture stays unknown
+	if reports, err := a.Client().Ask(ctx, control.GetReports); err == nil { // otherwise the architecture stays unknown
 		fleet.Arch = commonArch(reports)
 	}
 	if !fleet.HasCluster {

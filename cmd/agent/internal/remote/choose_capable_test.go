@@ -3,6 +3,8 @@ package remote
 import (
 	"strings"
 	"testing"
+
+	"muster/agent/control"
 )
 
 func TestRequestsGoToACapableBoard(t *testing.T) {
@@ -29,7 +31,7 @@ func TestRequestsGoToACapableBoard(t *testing.T) {
 			l.mu.Unlock()
 			f, client := l.requesting(c.named)
 			f.config.Stored = c.stored
-			err := client.Rotate(t.Context())
+			err := client.Command(t.Context(), control.Rotate)
 			l.mustHaveRequested(c.want)
 			if (err != nil) != (c.want == c.unwritable) || err != nil && !strings.HasPrefix(err.Error(), "one: ") {
 				t.Errorf("the request ends with %v; want an error only from the read-only board, with its name", err)

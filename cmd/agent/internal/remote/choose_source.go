@@ -44,6 +44,6 @@ func (f *Fleet) bySource(ctx context.Context, c contact) contact {
 }
 
 func (f *Fleet) storesSource(ctx context.Context, c contact) (bool, error) {
-	list, err := control.NewRemoteClient(oneBoard{f, c}).Snapshots(ctx)
+	list, err := control.NewRemoteClient(oneBoard{f, c}).Ask(ctx, control.GetSnapshots)
 	return slices.ContainsFunc(list.Here, func(s control.Snapshot) bool { return s.Name == f.config.Source }), err
 }

@@ -1,6 +1,10 @@
 package remote
 
-import "testing"
+import (
+	"testing"
+
+	"muster/agent/control"
+)
 
 func TestRequestsGoToTheBoardThatStoresTheirSource(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -22,7 +26,7 @@ func TestRequestsGoToTheBoardThatStoresTheirSource(t *testing.T) {
 			l.mu.Unlock()
 			f, client := l.requesting(c.named)
 			f.config.Stored, f.config.Source = true, c.source
-			if err := client.Rotate(t.Context()); err != nil {
+			if err := client.Command(t.Context(), control.Rotate); err != nil {
 				t.Fatal(err)
 			}
 			l.mustHaveRequested(c.want)

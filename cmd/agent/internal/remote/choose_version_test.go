@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"muster/agent/control"
 )
 
 func TestRequestsGoToAPreferredVersion(t *testing.T) {
@@ -33,7 +35,7 @@ func TestRequestsGoToAPreferredVersion(t *testing.T) {
 			f, client := l.requesting(c.named)
 			f.config.Stored = c.stored
 			f.config.Version = "own"
-			if err := client.Rotate(t.Context()); err != nil {
+			if err := client.Command(t.Context(), control.Rotate); err != nil {
 				t.Fatal(err)
 			}
 			l.mustHaveRequested(c.want)

@@ -39,7 +39,7 @@ func TestARequestIsSentOnce(t *testing.T) {
 	l.mu.Lock()
 	l.hangsUp = true
 	l.mu.Unlock()
-	if _, client := l.requesting(""); !errors.Is(client.Rotate(t.Context()), control.ErrLost) {
+	if _, client := l.requesting(""); !errors.Is(client.Command(t.Context(), control.Rotate), control.ErrLost) {
 		t.Error("a request without an answer is not called lost")
 	}
 	l.mustHaveRequested("one")
@@ -51,11 +51,11 @@ func TestRequestsStayWithTheFirstBoard(t *testing.T) {
 	l.mustReach(f, "one", "")
 	l.stop("one")
 	l.mustReach(f, "two", "asking two")
-	if err := client.Rotate(t.Context()); !errors.As(err, new(*StandInError)) {
+	if err := client.Command(t.Context(), control.Rotate); !errors.As(err, new(*StandInError)) {
 		t.Errorf("while that board is off: %v", err)
 	}
 	l.start("one", "127.0.34.3")
-	if err := client.Rotate(t.Context()); err != nil {
+	if err := client.Command(t.Context(), control.Rotate); err != nil {
 		t.Errorf("at its new address: %v", err)
 	}
 	l.mustHaveRequested("one")
@@ -67,7 +67,7 @@ func TestOnlyFleetVerbsTakeAStandIn(t *testing.T) {
 	for bound, want := range map[bool]string{true: "", false: "two"} {
 		f, client := l.requesting("127.0.34.1")
 		f.config.Bound = bound
-		if err := client.Rotate(t.Context()); errors.As(err, new(*StandInError)) != bound {
+		if err := client.Command(t.Context(), control.Rotate); errors.As(err, new(*StandInError)) != bound {
 			t.Errorf("bound %t: %v", bound, err)
 		}
 		l.mustHaveRequested(want)
@@ -76,13 +76,13 @@ func TestOnlyFleetVerbsTakeAStandIn(t *testing.T) {
 
 func TestAnOlderBoardGetsNoRequest(t *testing.T) {
 	l := twoBoards(t, "one")
-	if _, client := l.requesting(""); client.Rotate(t.Context()) != nil {
+	if _, client := l.requesting(""); client.Command(t.Context(), control.Rotate) != nil {
 		t.Error("no newer board was chosen")
 	}
 	l.mustHaveRequested("two")
 	for _, named := range []string{"127.0.34.1", ""} {
 		_, client := l.requesting(named)
-		if err := client.Rotate(t.Context()); !errors.Is(err, control.ErrRefused) ||
+		if err := client.Command(t.Context(), control.Rotate); !errors.Is(err, control.ErrRefused) ||
 			!strings.Contains(err.Error(), "one runs Muster 0.4.0") {
 			t.Errorf("--board %q: %v", named, err)
 		}
@@ -95,7 +95,7 @@ func TestAnAvoidedBoardGetsNothing(t *testing.T) {
 	l := twoBoards(t, "")
 	f, client := l.requesting("127.0.34.1")
 	l.mustReach(f, "one", "")
-	if err := errors.Join(f.Distrust(t.Context(), []string{"id-one"}), client.Rotate(t.Context())); err != nil {
+	if err := errors.Join(f.Distrust(t.Context(), []string{"id-one"}), client.Command(t.Context(), control.Rotate)); err != nil {
 		t.Fatal(err)
 	}
 	l.mustHaveRequested("two")

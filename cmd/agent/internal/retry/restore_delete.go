@@ -67,7 +67,7 @@ func (k *KeyOperation) Begin(ctx context.Context, resumed string, found control.
 	if fleet == nil {
 		return "", nil
 	}
-	all, err := k.Client().Operations(ctx)
+	all, err := k.Client().Ask(ctx, control.GetOperations)
 	if err != nil {
 		return "", err
 	}
@@ -117,7 +117,7 @@ func (k *KeyOperation) FollowEarlier(ctx context.Context) (Outcome, error) {
 		return NoEffect, nil
 	}
 	back := fleet.Prefer(k.Sent.Board)
-	all, err := k.Client().Operations(ctx)
+	all, err := k.Client().Ask(ctx, control.GetOperations)
 	if err != nil {
 		return Unknown, err
 	}
@@ -166,7 +166,7 @@ func (k *KeyOperation) report(run EarlierRun) error {
 func (k *KeyOperation) await(ctx context.Context) (Outcome, error) {
 	heard := time.Now()
 	for range poll.Every(ctx, poll.Often) {
-		all, err := k.Client().Operations(ctx)
+		all, err := k.Client().Ask(ctx, control.GetOperations)
 		f, own := outcomeOf(k.Sent, all), err == nil && all.Board == k.Sent.Board.ID
 		switch late := time.Since(heard) > k.Patience; {
 		case own && f == Running:

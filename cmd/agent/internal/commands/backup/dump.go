@@ -57,7 +57,8 @@ is first stored and checked in $TMPDIR or /var/tmp.`,
 			var err error
 			switch {
 			case o.stop:
-				if err = g.Client().NoteDumpExport(ctx, control.DumpExport{WarnAfter: control.NoMoreExports}); err == nil {
+				err = g.Client().Send(ctx, control.NoteDumpExport, control.DumpExport{WarnAfter: control.NoMoreExports})
+				if err == nil {
 					err = g.Println("The fleet will no longer warn about overdue exports of PostgreSQL.")
 				}
 			case cmd.ArgsLenAtDash() == 0:
@@ -172,7 +173,7 @@ func (g *Group) exportDump(ctx context.Context, cmd *cobra.Command, argv []strin
 		return err
 	}
 	if err := g.Client().AcrossGaps(ctx, func(ctx context.Context) error {
-		return g.Client().NoteDumpExport(ctx, control.DumpExport{Made: true, WarnAfter: warnAfter})
+		return g.Client().Send(ctx, control.NoteDumpExport, control.DumpExport{Made: true, WarnAfter: warnAfter})
 	}); err != nil {
 		return fmt.Errorf("the dump was exported, but the agent could not record the export. The copy is usable, "+
 			"although the status may not show it: %w", err)
@@ -230,15 +231,17 @@ func orTooOld(err error) error {
 // fetchDump writes a fresh dump to an empty file, verifies it, and describes it. Reads of the file still begin at 0.
 func (g *Group) fetchDump(ctx context.Context, file *os.File) (summary string, err error) {
 	client, id := g.Client(), rand.Text()
-	defer client.EndDump(ctx, id)
-	if err := client.AcrossGaps(ctx, func(ctx context.Context) error { return client.StartDump(ctx, id) }); err != nil {
+	defer client.Send(ctx, control.EndDump, id)
+	if err := client.AcrossGaps(ctx, func(ctx context.Context) error {
+		return client.Send(ctx, control.StartDump, id)
+	}); err != nil {
 		return "", orTooOld(err)
 	}
 	var progress control.DumpProgress
 	to, told := io.NewOffsetWriter(file, 0), time.Now()
 	for part := 0; !progress.Last; {
 		if err := client.AcrossGaps(ctx, func(ctx context.Context) (err error) {
-			progress, err = client.DumpProgress(ctx, id, part)
+			progress, err = client.Call(ctx, control.GetDumpProgress, control.DumpPart{ID: id, Number: part})
 			return err
 		}); err != nil {
 			return "", err

@@ -42,12 +42,19 @@ type partFile struct{ *bytes.Reader }
 
 func (partFile) Close() error { return nil }
 
-func (d *database) Transfers() *control.Transfers           { return &d.transfers }
-func (d *database) StartDump(context.Context, string) error { return nil }
-func (d *database) EndDump(string)                          {}
-func (d *database) ForgetLoad(string)                       {}
+func (d *database) Register(s *control.Server) {
+	s.HandleTransfers(&d.transfers)
+	for _, route := range []control.Route[string, control.None]{control.StartDump, control.EndDump, control.ForgetLoad} {
+		s.Accept(route, func(context.Context, string) error { return nil })
+	}
+	s.Handle(control.GetDumpProgress, d.DumpProgress)
+	s.Accept(control.NoteDumpExport, d.NoteDumpExport)
+	s.Handle(control.GetLoadState, d.Load)
+	s.Handle(control.StartLoad, d.Load)
+}
 
-func (d *database) DumpProgress(_ context.Context, _ string, part int) (control.DumpProgress, error) {
+func (d *database) DumpProgress(_ context.Context, p control.DumpPart) (control.DumpProgress, error) {
+	part := p.Number
 	if d.parts[part] == nil {
 		return control.DumpProgress{}, errors.New("the primary has gone")
 	}
@@ -89,10 +96,7 @@ func withDatabase(t *testing.T, d *database) *clitest.Harness {
 	status := agenttest.Healthy()
 	status.BackupAge = &control.BackupAge{Dump: new(control.DumpAge)}
 	status.PostgreSQL = &decision.Summary{Database: "1"}
-	agenttest.ServeHandler(t, a.RunDir, control.Handler(struct {
-		*agenttest.Agent
-		*database
-	}{&agenttest.Agent{Statuses: []control.Status{status}}, d}))
+	agenttest.ServeHandler(t, a.RunDir, agenttest.Handler(&agenttest.Agent{Statuses: []control.Status{status}}, d))
 	return a
 }
 

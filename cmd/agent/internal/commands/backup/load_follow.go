@@ -46,12 +46,12 @@ func (g *Group) newLoad(dump soundDump, timeout time.Duration, gone []string) *l
 		}}
 }
 
-func (l *load) ask(ctx context.Context, call func(*control.Client, context.Context, control.Loading) (control.LoadState, error)) (
+func (l *load) ask(ctx context.Context, route control.Route[control.Loading, control.LoadState]) (
 	state control.LoadState, err error) {
 	began := time.Now()
 	for range poll.Every(ctx, loadPoll) {
 		err = l.Client().AcrossGaps(ctx, func(ctx context.Context) (err error) {
-			state, err = call(l.Client(), ctx, l.request)
+			state, err = l.Client().Call(ctx, route, l.request)
 			return err
 		})
 		if !errors.Is(err, control.ErrNoAgent) || time.Since(began) > agentRestartTime {
@@ -66,7 +66,7 @@ func (l *load) ask(ctx context.Context, call func(*control.Client, context.Conte
 func (l *load) prepare(ctx context.Context) (state control.LoadState, err error) {
 	began := time.Now()
 	for range poll.Every(ctx, time.Second) {
-		switch state, err = l.ask(ctx, (*control.Client).LoadState); {
+		switch state, err = l.ask(ctx, control.GetLoadState); {
 		case err != nil:
 			return state, err
 		case state.Absent:
@@ -95,7 +95,7 @@ func (l *load) run(ctx context.Context, state control.LoadState) (err error) {
 	}
 	l.request.Follows = true
 	for range poll.Every(ctx, loadPoll) {
-		if state, err = l.ask(ctx, (*control.Client).LoadState); err != nil || !state.Started || state.Done || state.Failure != "" {
+		if state, err = l.ask(ctx, control.GetLoadState); err != nil || !state.Started || state.Done || state.Failure != "" {
 			break
 		}
 		if state.Waiting != "" {
@@ -112,7 +112,7 @@ func (l *load) run(ctx context.Context, state control.LoadState) (err error) {
 	case !state.Started:
 		return exit.Fail("the board's agent has restarted during the load", l.again("to finish the load"))
 	}
-	_ = l.Client().ForgetLoad(ctx, l.request) // otherwise the next run only reports this result again
+	_ = l.Client().Send(ctx, control.ForgetLoad, l.request.SHA256) // otherwise the next run only reports this result again
 	if !state.Done {
 		return exit.Fail("the load has failed: "+state.Failure, l.again("once the cause is corrected"))
 	}
@@ -129,8 +129,8 @@ func (l *load) start(ctx context.Context) (state control.LoadState, err error) {
 	if l.request.Upload, err = l.Client().Upload(ctx, l.dump.file, l.dump.Size); err != nil {
 		return state, exit.New(exit.Of(err).Code, err, l.again("nothing was loaded. To try again"))
 	}
-	defer l.Client().Release(ctx, l.request.Upload) // the load keeps the file open
-	if state, err = l.ask(ctx, (*control.Client).StartLoad); err != nil {
+	defer l.Client().Send(ctx, control.ReleaseTransfer, l.request.Upload) // the load keeps the file open
+	if state, err = l.ask(ctx, control.StartLoad); err != nil {
 		return state, cli.NotAccepted(err)
 	}
 	return state, nil

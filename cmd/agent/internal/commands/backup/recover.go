@@ -92,7 +92,7 @@ PostgreSQL from there, unless the boards still have that database.`,
 }
 
 func (g *Group) cancelRecovery(ctx context.Context) error {
-	if _, err := g.Client().Recover(ctx, control.Recovery{Cancel: true}); err != nil {
+	if _, err := g.Client().Call(ctx, control.Recover, control.Recovery{Cancel: true}); err != nil {
 		return cli.NotAccepted(err)
 	}
 	fmt.Fprintln(g.Stdout, "Cancelled the recovery, so "+g.Reader().Board()+" keeps its old data.")
@@ -109,7 +109,7 @@ func (g *Group) checkRecovery(ctx context.Context, how control.Recovery) (contro
 		}
 	}
 	how.Check = true
-	return g.Client().Recover(ctx, how)
+	return g.Client().Call(ctx, control.Recover, how)
 }
 
 func (g *Group) recoverable(ctx context.Context, how control.Recovery) error {
@@ -199,7 +199,7 @@ func (g *Group) recoverEtcd(ctx context.Context, o cli.OperationOptions, how con
 			if !given {
 				removing, cancel := context.WithTimeout(context.WithoutCancel(ctx), g.Laptop.Fleet.Allow(5*time.Second))
 				defer cancel()
-				_ = client.DiscardUpload(removing, s.Name) // "agent snapshot list" shows what is left
+				_ = client.Send(removing, control.DiscardUpload, s.Name) // "agent snapshot list" shows what is left
 			}
 		}()
 	}
@@ -222,7 +222,7 @@ func (g *Group) recoverEtcd(ctx context.Context, o cli.OperationOptions, how con
 	err = g.Perform(ctx, o, before, cli.Operation{
 		Send: func(ctx context.Context) error {
 			g.Laptop.Fleet.Remember(lastRecovery, sentRecovery(digest, before))
-			_, err := client.Recover(ctx, how)
+			_, err := client.Call(ctx, control.Recover, how)
 			given = !errors.Is(err, control.ErrRefused)
 			return err
 		},

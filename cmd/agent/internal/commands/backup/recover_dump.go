@@ -63,7 +63,7 @@ func (g *Group) findBackups(ctx context.Context, how control.Recovery) (b backup
 		}
 	}
 	// Only a fleet with PostgreSQL refuses a load, waits for one, or is ready for one.
-	state, err := g.Client().LoadState(ctx, control.Loading{SHA256: "none"})
+	state, err := g.Client().Call(ctx, control.GetLoadState, control.Loading{SHA256: "none"})
 	cause := problem.Refused(err).Remedy.Cause
 	if state.Absent {
 		b.obstacle = "does not set up PostgreSQL. First prepare the boards again with --application postgresql"

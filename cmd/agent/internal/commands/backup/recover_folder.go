@@ -86,7 +86,7 @@ func (g *Group) unreadableFolder(folder string, err error) error {
 
 // knownOrigin returns the clusters and secrets of this fleet, as far as the board or this computer has seen them.
 func (g *Group) knownOrigin(ctx context.Context) (control.Origin, error) {
-	access, err := g.Client().Access(ctx)
+	access, err := g.Client().Ask(ctx, control.GetAccess)
 	if err != nil {
 		return control.Origin{}, err
 	}

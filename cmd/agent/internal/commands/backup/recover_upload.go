@@ -19,14 +19,14 @@ func (g *Group) prepareUpload(ctx context.Context, snapshot string) (string, err
 	if err != nil {
 		return "", err
 	}
-	effects, err := g.Client().PrepareUpload(ctx, control.Upload{Snapshot: snapshot, History: history})
+	effects, err := g.Client().Call(ctx, control.PrepareUpload, control.Upload{Snapshot: snapshot, History: history})
 	if err != nil {
 		return "", err
 	}
 	if len(effects.Settings) > 0 {
 		g.Laptop.Fleet.ExpectRestarts()
 	}
-	return uploadEffectsText(output.Escaped(*effects)), nil
+	return uploadEffectsText(output.Escaped(effects)), nil
 }
 
 func uploadEffectsText(effects control.UploadEffects) string {

@@ -150,7 +150,7 @@ func (g *Group) withSnapshot(ctx context.Context, name string, use func(name str
 	removing, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(5*time.Second, cancel) })()
-	return errors.Join(err, g.Client().DiscardUpload(removing, s.Name))
+	return errors.Join(err, g.Client().Send(removing, control.DiscardUpload, s.Name))
 }
 
 // holdFile hands a snapshot file to the agent by hold. ctx ends the upload; afterwards the loan lasts until release.

@@ -40,7 +40,7 @@ func checkSource(cmd *cobra.Command, args []string, revision int64, ago time.Dur
 // confirms and gets the same state.
 func (g *Group) restoreHistory(ctx context.Context, operation *retry.KeyOperation, how control.Restoring, ago time.Duration,
 	yes bool) error {
-	m, err := g.Client().Moment(ctx, how.Revision, ago)
+	m, err := g.Client().Call(ctx, control.GetMoment, control.MomentQuery{Revision: how.Revision, Ago: ago})
 	if err != nil {
 		return err
 	}

@@ -54,14 +54,14 @@ func (g *Group) findProvenance(ctx context.Context, name string) (provenance, er
 }
 
 func (g *Group) findSource(ctx context.Context, name string) (source control.Snapshot, found bool, err error) {
-	list, err := g.Client().Snapshots(ctx)
+	list, err := g.Client().Ask(ctx, control.GetSnapshots)
 	if err != nil {
 		return source, false, err
 	}
 	if i := slices.IndexFunc(list.Here, func(s control.Snapshot) bool { return s.Name == name }); i >= 0 {
 		return list.Here[i], true, nil
 	}
-	archive, _ := g.Client().Archive(ctx) // a laptop may not read it, and the restore then says so
+	archive, _ := g.Client().Ask(ctx, control.GetArchive) // a laptop may not read it, and the restore then says so
 	if i := slices.IndexFunc(archive, func(a control.ArchiveEntry) bool { return a.Name == name }); i >= 0 {
 		return control.Snapshot{Cluster: archive[i].Cluster}, true, nil
 	}
@@ -70,7 +70,7 @@ func (g *Group) findSource(ctx context.Context, name string) (source control.Sna
 
 // fleetOrigin returns what a snapshot taken now would say about its fleet.
 func (g *Group) fleetOrigin(ctx context.Context) (now control.Origin, err error) {
-	access, err := g.Client().Access(ctx)
+	access, err := g.Client().Ask(ctx, control.GetAccess)
 	if err != nil {
 		return now, err
 	}

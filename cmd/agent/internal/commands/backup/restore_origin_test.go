@@ -57,7 +57,7 @@ func serveRestore(t *testing.T, runDir string, origin *control.Origin) *[]contro
 	manifest, _ := json.Marshal(originOf("lab", "c1", "s1", ""))
 	var got []control.Restoring
 	agenttest.Serve(t, runDir, &agenttest.Agent{EtcdAccess: control.Access{Manifest: manifest},
-		Keeper: fakeRestore{origin: origin,
+		More: fakeRestore{origin: origin,
 			request: func(how control.Restoring, tell func(control.Difference) error) (control.Restored, error) {
 				got = append(got, how)
 				return succeed(how, tell)
@@ -99,18 +99,23 @@ func TestRestore_RefusesAnotherFleet(t *testing.T) {
 // noList is a board that cannot list its snapshots.
 type noList struct{ fakeRestore }
 
+func (f noList) Register(s *control.Server) {
+	f.fakeRestore.Register(s)
+	s.Answer(control.GetSnapshots, f.Snapshots)
+}
+
 func (noList) Snapshots(context.Context) (control.Snapshots, error) {
 	return control.Snapshots{}, errors.New("input/output error")
 }
 
 func TestRestore_StopsIfTheOriginCannotBeCompared(t *testing.T) {
 	foreign := fakeRestore{origin: originOf("prod", "c9", "x", ""), request: succeed}
-	for name, keeper := range map[string]control.Keeper{
+	for name, keeper := range map[string]agenttest.Routes{
 		"the board does not describe its fleet": foreign,
 		"the board does not list its snapshots": noList{foreign},
 	} {
 		a := newTestApp(t)
-		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Keeper: keeper})
+		agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: keeper})
 		if code, _, errs := a.Do(t, "restore", "0001-7", "--yes"); code != exit.Failed {
 			t.Errorf("%s: exit %d, %s", name, code, errs)
 		}

@@ -15,9 +15,13 @@ import (
 
 // fakeRestore finds two keys to set back at revision 42, and lets a test answer the request itself.
 type fakeRestore struct {
-	control.Keeper
 	origin  *control.Origin // of its snapshot
 	request func(control.Restoring, func(control.Difference) error) (control.Restored, error)
+}
+
+func (f fakeRestore) Register(s *control.Server) {
+	s.Answer(control.GetSnapshots, f.Snapshots)
+	s.HandleRestore(f.Restore)
 }
 
 func (f fakeRestore) Snapshots(context.Context) (control.Snapshots, error) {
@@ -36,7 +40,7 @@ func (f fakeRestore) Restore(_ context.Context, how control.Restoring, tell func
 
 func TestRestore_NamesTheKeysThatItLeftAlone(t *testing.T) {
 	a := newTestApp(t)
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Keeper: fakeRestore{
+	agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: fakeRestore{
 		request: func(how control.Restoring, tell func(control.Difference) error) (control.Restored, error) {
 			if how.Since != 42 || !how.TellLeft || !how.KeysOnly {
 				t.Errorf("requested %+v, want the revision of the check", how)
@@ -65,7 +69,7 @@ func TestRestore_SaysWhatAFailureLeftBehind(t *testing.T) {
 		"if any keys were changed":     func() control.Restored { panic(http.ErrAbortHandler) },
 	} {
 		a := newTestApp(t)
-		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Keeper: fakeRestore{
+		agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: fakeRestore{
 			request: func(control.Restoring, func(control.Difference) error) (control.Restored, error) {
 				return end(), errors.New("no leader")
 			}}})

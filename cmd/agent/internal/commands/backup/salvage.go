@@ -119,7 +119,7 @@ func (g *Group) dismissLostWrites(ctx context.Context, args []string) error {
 		return exit.New(exit.BadUsage, errors.New("--dismiss needs the name of an archive entry or the ID of an "+
 			"operation"), problem.Hint("run `agent status` to find it in the warning that you want to dismiss"))
 	}
-	if err := g.Client().DismissLostWrites(ctx, args[0]); err != nil {
+	if err := g.Client().Send(ctx, control.DismissLostWrites, args[0]); err != nil {
 		return err
 	}
 	if args[0] == problem.ForgottenWrites.ID || bootstrap.IsOperationID(args[0]) {
@@ -130,7 +130,7 @@ func (g *Group) dismissLostWrites(ctx context.Context, args []string) error {
 }
 
 func (g *Group) listArchive(ctx context.Context, format string) error {
-	list, err := g.Client().Archive(ctx)
+	list, err := g.Client().Ask(ctx, control.GetArchive)
 	switch {
 	case err != nil:
 		return err
@@ -163,7 +163,7 @@ func (g *Group) isOutside(ctx context.Context, name string) (bool, error) {
 	if info, err := os.Stat(name); err != nil || !info.IsDir() {
 		return false, nil
 	}
-	list, err := g.Client().Archive(ctx)
+	list, err := g.Client().Ask(ctx, control.GetArchive)
 	return !slices.ContainsFunc(list, func(e control.ArchiveEntry) bool { return e.Name == name }), err
 }
 
@@ -190,7 +190,7 @@ func (g *Group) salvageOutside(ctx context.Context, dir, prefix string, after in
 		sent <- err
 	}()
 	what := control.Outside{Path: dir, Size: data.Size(), Prefix: prefix, After: after}
-	read, err := g.Client().SalvageWithResult(ctx, what, packed, tell)
+	read, err := g.Client().Salvage(ctx, what, packed, tell)
 	packed.Close()
 	if data.Warning() == "" {
 		g.warnOfNoLog(read)

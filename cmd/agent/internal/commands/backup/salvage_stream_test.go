@@ -17,9 +17,10 @@ import (
 
 // fakeComparison is an agent whose comparison a test writes.
 type fakeComparison struct {
-	control.Keeper
 	find func(tell func(control.Difference) error) error
 }
+
+func (f fakeComparison) Register(s *control.Server) { s.HandleRestore(f.Restore) }
 
 func (f fakeComparison) Restore(_ context.Context, _ control.Restoring, tell func(control.Difference) error) (
 	control.Restored, error) {
@@ -28,7 +29,7 @@ func (f fakeComparison) Restore(_ context.Context, _ control.Restoring, tell fun
 
 func comparing(t *testing.T, find func(tell func(control.Difference) error) error) *clitest.Harness {
 	a := newTestApp(t)
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Keeper: fakeComparison{find: find}})
+	agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: fakeComparison{find: find}})
 	return a
 }
 

@@ -17,10 +17,15 @@ import (
 
 // fakeArchive has one entry, and tells the same of all data that it is asked about.
 type fakeArchive struct {
-	control.Keeper
 	asked []string
 	after int64 // of the last request
 	fails error // of data from outside, before it is read
+}
+
+func (f *fakeArchive) Register(s *control.Server) {
+	s.Answer(control.GetArchive, f.Archive)
+	s.HandleRestore(f.Restore)
+	s.HandleSalvage(f.Salvage)
 }
 
 func (f *fakeArchive) Archive(context.Context) ([]control.ArchiveEntry, error) {
@@ -68,7 +73,7 @@ func TestSalvage_FromADirectoryOrTheArchive(t *testing.T) {
 	salvage := func(args ...string) (code int, out, errs string) {
 		t.Helper()
 		a := newTestApp(t)
-		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Keeper: f})
+		agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: f})
 		return a.Do(t, append([]string{"salvage"}, args...)...)
 	}
 	for arg, want := range map[string]string{

@@ -57,7 +57,7 @@ func (g *Group) snapshotListCommand() *cobra.Command {
 	return cli.ListCommand(g.App, &cobra.Command{
 		Use:   "list",
 		Short: "List a board's snapshots, and the newest one on each other board",
-	}, (*control.Client).Snapshots, func(list control.Snapshots) error {
+	}, control.GetSnapshots, func(list control.Snapshots) error {
 		_, err := io.WriteString(g.Stdout, snapshotsText(list, g.Reader(), g.Now()))
 		return err
 	})
@@ -147,7 +147,7 @@ download resumes if the connection is lost. FILE is not compressed.`,
 			summary := g.Stdout
 			switch {
 			case len(args) == 0:
-				s, err = g.Client().TakeSnapshot(ctx)
+				s, err = g.Client().Ask(ctx, control.TakeSnapshot)
 			case args[0] == cli.StandardStream:
 				s, err = g.saveToStdout(ctx)
 				s.Name, summary = "standard output", g.Stderr
@@ -267,7 +267,7 @@ $TMPDIR or /var/tmp.`,
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
 			if len(args) == 0 {
-				list, err := g.Client().Snapshots(ctx)
+				list, err := g.Client().Ask(ctx, control.GetSnapshots)
 				if err != nil {
 					return err
 				}
@@ -298,7 +298,7 @@ func (g *Group) verify(ctx context.Context, name string) error {
 	}
 	var revision int64
 	if !cli.IsFile(name) {
-		s, err := g.Client().VerifySnapshot(ctx, name)
+		s, err := g.Client().Call(ctx, control.VerifySnapshot, name)
 		if err != nil {
 			return err
 		}
@@ -338,7 +338,7 @@ to the SD card delays etcd's writes.`,
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
 			if len(args) == 0 {
-				list, err := g.Client().Snapshots(ctx)
+				list, err := g.Client().Ask(ctx, control.GetSnapshots)
 				if err != nil {
 					return err
 				}
@@ -350,7 +350,7 @@ to the SD card delays etcd's writes.`,
 				args = []string{list.Here[0].Name}
 			}
 			return g.withSnapshot(ctx, args[0], func(name string) error {
-				s, err := g.Client().RehearseSnapshot(ctx, name)
+				s, err := g.Client().Call(ctx, control.RehearseSnapshot, name)
 				if err != nil {
 					return err
 				}
@@ -369,7 +369,7 @@ func (g *Group) snapshotRemoveCommand() *cobra.Command {
 		Args:  cli.WithUsage(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, name := range args {
-				if err := g.Client().RemoveSnapshot(cmd.Context(), name); err != nil {
+				if err := g.Client().Send(cmd.Context(), control.RemoveSnapshot, name); err != nil {
 					return err
 				}
 				fmt.Fprintf(g.Stdout, "Deleted snapshot %s\n", quote.Text(name))

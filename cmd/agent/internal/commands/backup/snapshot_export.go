@@ -50,7 +50,7 @@ newest verified one that is stored on the board.`,
 			case o.stop && len(args) > 0:
 				return exit.Usage("remove one of them", "--stop cannot be used together with a COMMAND")
 			case o.stop:
-				if err := g.Client().NoteExport(cmd.Context(), control.Export{}); err != nil {
+				if err := g.Client().Send(cmd.Context(), control.NoteExport, control.Export{}); err != nil {
 					return err
 				}
 				_, err := fmt.Fprintln(g.Stdout, "The fleet will no longer warn about overdue exports.")
@@ -94,7 +94,9 @@ func (g *Group) export(ctx context.Context, argv []string, warnAfter time.Durati
 	}
 	done := control.Export{Cluster: s.Cluster, Revision: s.Revision, WarnAfter: warnAfter}
 	client := g.Client()
-	if err := client.AcrossGaps(ctx, func(ctx context.Context) error { return client.NoteExport(ctx, done) }); err != nil {
+	if err := client.AcrossGaps(ctx, func(ctx context.Context) error {
+		return client.Send(ctx, control.NoteExport, done)
+	}); err != nil {
 		return fmt.Errorf("the snapshot was exported, but the agent could not record the export. The copy is usable, "+
 			"although the status may not show it: %w", err)
 	}
@@ -116,7 +118,7 @@ func (g *Group) newestVerified(ctx context.Context, path string) (control.Snapsh
 			os.Remove(path))
 	}
 	status, serr := g.Client().Status(ctx)
-	list, lerr := g.Client().Snapshots(ctx)
+	list, lerr := g.Client().Ask(ctx, control.GetSnapshots)
 	if serr != nil || lerr != nil {
 		return s, why
 	}

@@ -25,6 +25,12 @@ type fakeImport struct {
 	got   []byte
 }
 
+func (f *fakeImport) Register(s *control.Server) {
+	f.fakeRestore.Register(s)
+	s.HandleImports(f.ImportSnapshot, f.ImportSnapshot, f.ImportSnapshot)
+	s.Accept(control.DiscardUpload, f.RemoveSnapshot)
+}
+
 func (f *fakeImport) ImportSnapshot(_ context.Context, file io.Reader) (s control.Snapshot, err error) {
 	r := bufio.NewReader(file)
 	if _, err := r.Peek(1); err != nil {
@@ -41,7 +47,7 @@ func TestRestore_ReadsAShellsPipe(t *testing.T) {
 	for _, how := range []string{"-", "/dev/fd/"} {
 		for _, interrupted := range []bool{false, true} {
 			a, f := newTestApp(t), &fakeImport{begun: make(chan struct{})}
-			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Keeper: f})
+			agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: f})
 			r, w := clitest.NewPipe(t)
 			a.Stdin = r
 			arg := how

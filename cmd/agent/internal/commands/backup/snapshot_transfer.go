@@ -61,7 +61,7 @@ func (g *Group) fetchStored(ctx context.Context, s control.Snapshot, path string
 
 func (g *Group) fetchOffer(ctx context.Context, offer control.SnapshotOffer, path string) error {
 	if err := snapshots.Room(filepath.Dir(path), offer.Snapshot.Size); err != nil {
-		g.Client().Release(ctx, offer.File.ID)
+		g.Client().Send(ctx, control.ReleaseTransfer, offer.File.ID)
 		return err
 	}
 	return g.download(ctx, offer.Snapshot, path, func(to io.Writer) error { return g.Client().Fetch(ctx, offer.File, to) })

@@ -199,7 +199,7 @@ func (g *Group) profileBack(ctx context.Context, o applyOptions) error {
 	if over, err := g.followEarlierSettings(ctx, o, request); over {
 		return err
 	}
-	progress, err := g.Client().Rollout(ctx)
+	progress, err := g.Client().Ask(ctx, control.GetRollout)
 	if err != nil {
 		return err
 	}
@@ -342,7 +342,7 @@ func (g *Group) rollOut(ctx context.Context, o applyOptions, fleet fleetwide.Fle
 	if err := g.rememberSettings(ctx, request, fleet.Editions); err != nil {
 		return err
 	}
-	id, err := g.Client().Apply(ctx, request.EditionRequest)
+	id, err := g.Client().Call(ctx, control.ApplySettings, request.EditionRequest)
 	if err != nil {
 		return refusedRollout(err)
 	}

@@ -32,7 +32,7 @@ func (g *Group) rememberSettings(ctx context.Context, request settingsRequest, b
 	if g.Laptop.Fleet == nil {
 		return nil
 	}
-	p, err := g.Client().Rollout(ctx)
+	p, err := g.Client().Ask(ctx, control.GetRollout)
 	if err != nil {
 		return err
 	}
@@ -59,11 +59,11 @@ func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, reque
 	if !found {
 		return g.followRunningSettings(ctx, o, request)
 	}
-	e, err := g.Client().Editions(ctx)
+	e, err := g.Client().Ask(ctx, control.GetEditions)
 	if err != nil {
 		return true, err
 	}
-	p, err := g.Client().Rollout(ctx)
+	p, err := g.Client().Ask(ctx, control.GetRollout)
 	if err != nil {
 		return true, err
 	}
@@ -104,15 +104,15 @@ func (g *Group) followRunningSettings(ctx context.Context, o applyOptions, reque
 	if request.Back {
 		return false, nil
 	}
-	p, err := g.Client().Rollout(ctx)
+	p, err := g.Client().Ask(ctx, control.GetRollout)
 	if err != nil || p.State != rollout.Running || p.Newest == nil || p.Newest.State != "open" {
 		return false, nil // fleetwide.ReadFleet reports any error
 	}
-	e, err := g.Client().Editions(ctx)
+	e, err := g.Client().Ask(ctx, control.GetEditions)
 	if err != nil {
 		return true, err
 	}
-	reports, err := g.Client().Reports(ctx)
+	reports, err := g.Client().Ask(ctx, control.GetReports)
 	if err != nil {
 		return true, err
 	}

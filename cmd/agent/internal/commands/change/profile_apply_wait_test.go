@@ -15,8 +15,12 @@ import (
 // fakeLaggard is an agent whose edition is done, and whose peer learns that after some questions.
 type fakeLaggard struct {
 	*agenttest.Agent
-	control.Roller
 	left atomic.Int64
+}
+
+func (f *fakeLaggard) Register(s *control.Server) {
+	f.Agent.Register(s)
+	s.Answer(control.GetRollout, f.Rollout)
 }
 
 func (f *fakeLaggard) Rollout(context.Context) (control.Rollout, error) {
@@ -37,7 +41,7 @@ func TestApplyWaitsUntilTheVerdictHasSpread(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		go http.Serve(l, control.Handler(f))
+		go http.Serve(l, agenttest.Handler(f))
 		a.Do(t, "rollout") // reads the settings of the command line
 		f.left.Store(questions)
 		p, err := groupOf(a).awaitSettings(t.Context(), applyOptions{}, "e")

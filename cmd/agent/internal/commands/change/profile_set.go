@@ -79,7 +79,7 @@ func (g *Group) setOnFleet(ctx context.Context, o applyOptions, request settings
 	if over, err := g.followEarlierSettings(ctx, o, request); err != nil {
 		return nil, err
 	} else if over {
-		e, err := g.Client().Editions(ctx)
+		e, err := g.Client().Ask(ctx, control.GetEditions)
 		return valuesOf(typed.Keys(), e.Desired.Values), err
 	}
 	fleet, err := fleetwide.ReadFleet(ctx, g.Client())

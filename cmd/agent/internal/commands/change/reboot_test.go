@@ -58,7 +58,7 @@ func newRebootRig(t *testing.T) *rebootRig {
 
 func (r *rebootRig) serve(t *testing.T) {
 	mux := http.NewServeMux()
-	mux.Handle("/", control.Handler(&agenttest.Agent{Statuses: []control.Status{r.status}}))
+	mux.Handle("/", agenttest.Handler(&agenttest.Agent{Statuses: []control.Status{r.status}}))
 	mux.HandleFunc("POST /v1/rollout/request", func(w http.ResponseWriter, req *http.Request) {
 		var q rollout.Request
 		if json.NewDecoder(req.Body).Decode(&q) != nil {

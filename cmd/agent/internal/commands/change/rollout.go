@@ -40,7 +40,7 @@ To start a rollout, run "agent profile set KEY=VALUE",
 			if watch && format == "json" {
 				return exit.Usage("use only one of them", "--watch cannot be combined with -o json")
 			}
-			p, err := g.Client().Rollout(cmd.Context())
+			p, err := g.Client().Ask(cmd.Context(), control.GetRollout)
 			if err != nil {
 				return err
 			}
@@ -109,7 +109,7 @@ func (g *Group) followRollout(ctx context.Context, done fleetwide.Ended) (last c
 	g.Laptop.Fleet.ExpectRestarts()
 	say, news := g.ProgressLines(), rolloutProgress{said: map[string]bool{}, busy: g.Now()}
 	for range poll.Every(ctx, poll.Often) {
-		if p, err := g.Client().Rollout(ctx); err == nil && p.Informed {
+		if p, err := g.Client().Ask(ctx, control.GetRollout); err == nil && p.Informed {
 			if last = p; done(ctx, p) {
 				return last
 			}
@@ -184,7 +184,7 @@ After a failed upgrade, this command also clears the record of the failure, so
 that you can try the same version again.`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			p, err := g.Client().Rollout(cmd.Context())
+			p, err := g.Client().Ask(cmd.Context(), control.GetRollout)
 			if err != nil {
 				return err
 			}
@@ -236,7 +236,7 @@ exits with code 5. All boards refuse the same change until you run
 }
 
 func (g *Group) resume(ctx context.Context, cancel bool, nothing string) error {
-	done, err := g.Client().Resume(ctx, cancel)
+	done, err := g.Client().Call(ctx, control.ResumeRollout, control.Resumption{Cancel: cancel})
 	if err != nil {
 		return refusedRollout(err)
 	}
@@ -257,7 +257,7 @@ last member. This command saves a verified snapshot on this board, and then lets
 the upgrade continue.`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			saved, err := g.Client().Confirm(cmd.Context())
+			saved, err := g.Client().Ask(cmd.Context(), control.ConfirmRollout)
 			if err != nil {
 				return refusedRollout(err)
 			}

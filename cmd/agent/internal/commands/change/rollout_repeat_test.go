@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/agenttest"
 	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
 	"muster/internal/rollout"
@@ -22,6 +23,13 @@ type busyFleet struct {
 	during, afterwards control.Rollout
 	editions           control.Editions
 	asked              atomic.Int32
+}
+
+func (f *busyFleet) Register(s *control.Server) {
+	f.fakeStarter.Register(s)
+	s.Answer(control.GetRollout, f.Rollout)
+	s.Answer(control.GetReports, f.Reports)
+	s.Answer(control.GetEditions, f.Editions)
 }
 
 func (f *busyFleet) ended() bool { return f.asked.Load() > 4 }
@@ -55,7 +63,7 @@ func busy(t *testing.T, key string, state rollout.State, kind rollout.Kind) (*cl
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { l.Close() })
-	go http.Serve(l, control.Handler(f))
+	go http.Serve(l, agenttest.Handler(f))
 	return a, f
 }
 

@@ -105,11 +105,18 @@ func TestOwnerKeyWithAPassphrase(t *testing.T) {
 // fakeStarter is an agent whose board reports after once the signed request is started.
 type fakeStarter struct {
 	*agenttest.Agent
-	control.Roller
 	key           string
 	before, after control.Report
 	started       atomic.Bool
 	seen          atomic.Pointer[signed.Envelope]
+}
+
+func (f *fakeStarter) Register(s *control.Server) {
+	f.Agent.Register(s)
+	s.Answer(control.GetRollout, f.Rollout)
+	s.Answer(control.GetReports, f.Reports)
+	s.Handle(control.CheckSigned, f.CheckSigned)
+	s.HandleStartSigned(f.StartSigned)
 }
 
 func (f *fakeStarter) serve(t *testing.T, a *clitest.Harness) {
@@ -118,7 +125,7 @@ func (f *fakeStarter) serve(t *testing.T, a *clitest.Harness) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { l.Close() })
-	go http.Serve(l, control.Handler(f))
+	go http.Serve(l, agenttest.Handler(f))
 }
 
 func (f *fakeStarter) Rollout(context.Context) (control.Rollout, error) {

@@ -69,7 +69,7 @@ func (g *Group) startRollout(ctx context.Context, file string, o applyOptions) e
 			return g.followRunning(ctx, o, running, view.Reports)
 		}
 	}
-	key, err := g.Client().CheckSigned(ctx, bundle.Envelope)
+	key, err := g.Client().Call(ctx, control.CheckSigned, bundle.Envelope)
 	if err != nil {
 		return refusedRollout(err)
 	}

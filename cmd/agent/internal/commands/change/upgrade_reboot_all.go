@@ -212,7 +212,7 @@ func (g *Group) signAndStart(ctx context.Context, o allOptions, reports control.
 	if err != nil {
 		return err
 	}
-	if _, err := g.Client().CheckSigned(ctx, envelope); err != nil { // a refusal need not wait for the upload
+	if _, err := g.Client().Call(ctx, control.CheckSigned, envelope); err != nil { // a refusal need not wait for the upload
 		return refusedRollout(err)
 	}
 	whole := io.NewSectionReader(bytes.NewReader(bundle.Bytes()), 0, int64(bundle.Len()))

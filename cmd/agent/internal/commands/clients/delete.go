@@ -184,7 +184,7 @@ func (g *Group) saveBeforeCompaction(ctx context.Context, o *deleteOptions, say 
 	say("Saving a snapshot")
 	saving, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
-	s, err := g.Client().TakeSnapshot(saving)
+	s, err := g.Client().Ask(saving, control.TakeSnapshot)
 	switch w := g.Reader(); {
 	case err == nil:
 		say(output.Printable("Saved snapshot " + s.Name + " on " + w.Board()))

@@ -57,14 +57,14 @@ func (g *Group) promote(ctx context.Context, o cli.OperationOptions, board strin
 	if before.PostgreSQL == nil {
 		return exit.Refuse("the status shows no PostgreSQL that Muster has set up", problem.NoSuchDatabase.Remedy())
 	}
-	choice, err := g.Client().Promote(ctx, control.Promotion{Board: board, Check: true})
+	choice, err := g.Client().Call(ctx, control.Promote, control.Promotion{Board: board, Check: true})
 	if err != nil {
 		return err
 	}
 	primary := ""
 	return g.ConfirmAndPerform(ctx, o, before, describeChoice(choice), cli.Operation{
 		Send: func(ctx context.Context) error {
-			_, err := g.Client().Promote(ctx, control.Promotion{Board: board})
+			_, err := g.Client().Call(ctx, control.Promote, control.Promotion{Board: board})
 			return err
 		},
 		Progress: func(control.Status) string { return "Promoting " + choice.Board },

@@ -26,6 +26,8 @@ func withPrimary(primary *string) control.Status {
 	return s
 }
 
+func (p *fakePromoter) Register(s *control.Server) { s.Handle(control.Promote, p.Promote) }
+
 func (p *fakePromoter) Promote(_ context.Context, r control.Promotion) (decision.Choice, error) {
 	if !r.Check {
 		p.asked = true
@@ -51,7 +53,7 @@ func TestPromote(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, p := newTestApp(t), &c.promoter
-			p.agent = &agenttest.Agent{Statuses: []control.Status{withPrimary(nil)}, Promoter: p}
+			p.agent = &agenttest.Agent{Statuses: []control.Status{withPrimary(nil)}, More: p}
 			agenttest.Serve(t, a.RunDir, p.agent)
 			code, out, errs := a.Do(t, strings.Fields("postgresql promote "+c.args)...)
 			if code != c.code || !strings.Contains(out+errs, c.says) || p.asked != c.asked ||

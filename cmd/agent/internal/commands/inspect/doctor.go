@@ -93,7 +93,7 @@ func diagnosisOf(o doctor.Observations) diagnosis {
 // reportsAfterRestart waits for an agent that has announced its restart, as in a rollout: that board is not broken.
 func (g *Group) reportsAfterRestart(ctx context.Context) (r control.Reports, err error) {
 	for range poll.Every(ctx, poll.Often) {
-		r, err = g.Client().Probe(ctx)
+		r, err = g.Client().Ask(ctx, control.Probe)
 		if err == nil || errors.Is(err, fs.ErrPermission) || !control.Restarting(g.Global.RunDir) {
 			return r, err
 		}

@@ -44,7 +44,7 @@ order in which they happened, even if the board's clock was wrong.`,
 			if fleet {
 				return g.fleetEvents(cmd.Context(), format)
 			}
-			events, err := g.Client().Events(cmd.Context(), 0)
+			events, err := g.Client().Call(cmd.Context(), control.GetEvents, 0)
 			if err != nil {
 				return err
 			}
@@ -76,7 +76,7 @@ type fleetEvent struct {
 
 // fleetEvents shows the last events of all boards, by the clock of this one.
 func (g *Group) fleetEvents(ctx context.Context, format string) error {
-	r, err := g.Client().Reports(ctx)
+	r, err := g.Client().Ask(ctx, control.GetReports)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (g *Group) followEvents(cmd *cobra.Command, last uint64, show func(control.
 	for range poll.Every(ctx, time.Second) {
 		last, followed := shown[board]
 		asked := time.Now()
-		events, err := g.Client().Events(ctx, last)
+		events, err := g.Client().Call(ctx, control.GetEvents, last)
 		switch {
 		case err != nil && !errors.Is(err, control.ErrNoAgent) && ctx.Err() == nil:
 			return err

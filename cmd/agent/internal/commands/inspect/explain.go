@@ -45,7 +45,7 @@ func (g *Group) explanation(ctx context.Context) (control.Explanation, error) {
 	if err != nil {
 		return control.Explanation{}, err
 	}
-	e, err := g.Client().Explain(ctx)
+	e, err := g.Client().Ask(ctx, control.GetExplanation)
 	if b := s.Board; s.Cluster.Quorum != nil {
 		e.Role, e.State, e.Why, e.Advice, e.WaitsFor, e.Since = b.Role, b.State, b.Why, b.Advice, b.WaitsFor, b.Since
 		e.Margin, e.Outage, e.Next = s.Margin, s.Outage, s.Next
@@ -54,7 +54,7 @@ func (g *Group) explanation(ctx context.Context) (control.Explanation, error) {
 }
 
 func (g *Group) dumpState(ctx context.Context) error {
-	state, err := g.Client().State(ctx)
+	state, err := g.Client().Ask(ctx, control.GetState)
 	if err != nil {
 		return err
 	}

@@ -118,7 +118,7 @@ func (r *logReader) read(ctx context.Context) (lines []json.RawMessage, err erro
 }
 
 func (r *logReader) fromFleet(ctx context.Context) (control.LogPage, error) {
-	page, err := r.Client().Logs(ctx, r.query)
+	page, err := r.Client().Call(ctx, control.GetLogs, r.query)
 	if err == nil || errors.Is(err, control.ErrNoAgent) {
 		return page, err
 	}
@@ -129,7 +129,7 @@ func (r *logReader) fromFleet(ctx context.Context) (control.LogPage, error) {
 func (r *logReader) fromThisBoard(ctx context.Context) (control.LogPage, error) {
 	ctx, cancel := context.WithTimeout(ctx, localLogTimeout)
 	defer cancel()
-	page, err := r.Client().Logs(ctx, r.query)
+	page, err := r.Client().Call(ctx, control.GetLogs, r.query)
 	if err == nil || errors.Is(err, fs.ErrPermission) ||
 		!errors.Is(err, control.ErrNoAgent) && !logs.Running(r.Global.RunDir) {
 		return page, err

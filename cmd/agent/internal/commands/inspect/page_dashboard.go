@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/agent/control"
 	"muster/agent/page"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
@@ -56,7 +57,7 @@ all boards. "http://127.0.0.1:7980/" keeps working on the board.`,
 				return err
 			}
 			if address.Scheme == "https" {
-				access, err := g.Client().Access(cmd.Context())
+				access, err := g.Client().Ask(cmd.Context(), control.GetAccess)
 				if err != nil {
 					return err
 				}
@@ -102,7 +103,7 @@ func (g *Group) pageReport(ctx context.Context) (page.Report, error) {
 		r.Now = fleet.Clock().Add(time.Second).Local() // rounded up, so that no event lies in the future
 	}
 	// The status is worth showing without events, but not with those of another board.
-	if events, err := g.Client().Events(ctx, 0); err == nil && g.Laptop.Source() == source {
+	if events, err := g.Client().Call(ctx, control.GetEvents, 0); err == nil && g.Laptop.Source() == source {
 		r.Events = events
 	}
 	return r, nil

@@ -172,7 +172,7 @@ func (g *Group) fetchPart(ctx context.Context, b control.BoardSeen, reports cont
 	if !b.Alive {
 		return boardPart{gap: "is offline"}
 	}
-	d, err := g.Client().Dossier(ctx, b.ID)
+	d, err := g.Client().Call(ctx, control.GetDossier, b.ID)
 	if err == nil {
 		return boardPart{Dossier: d}
 	}

@@ -62,7 +62,7 @@ func (g *Group) planClaim(before control.Status, yes bool) (question string, wha
 		text += "\nNo other board is reachable, so Muster cannot check whether one of them uses a copy of this data. " +
 			"Make sure that none does: if this SD card is a copy, the board with the original must stay off."
 	}
-	return text, cli.Operation{Send: g.Client().Claim, Done: claimed,
+	return text, cli.Operation{Send: g.Sender(control.Claim), Done: claimed,
 		Success: "The data now belongs to this board", Incomplete: "this board has not claimed the data on its disk"}, nil
 }
 

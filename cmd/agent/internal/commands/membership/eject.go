@@ -94,7 +94,7 @@ func (g *Group) eject(ctx context.Context, dir string, yes bool) error {
 		return err
 	}
 	// Without an agent, nobody hears of it: the other boards then list this one as gone.
-	_ = g.Client().AnnounceEject(ctx)
+	_ = g.Client().Command(ctx, control.AnnounceEject)
 	reader, err := host.DatabaseReader(g.App)
 	if err != nil {
 		return err

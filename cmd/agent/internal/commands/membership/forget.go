@@ -36,7 +36,7 @@ forgotten in that case.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			done, err := g.Client().Forget(cmd.Context(), control.Forgetting{Boards: args})
+			done, err := g.Client().Call(cmd.Context(), control.Forget, control.Forgetting{Boards: args})
 			if err != nil {
 				return err
 			}

@@ -113,7 +113,7 @@ func leaveText(s control.Status) string {
 func (g *Group) requestLeave(ctx context.Context, before control.Status, timeout time.Duration, announce func(),
 	say func(string)) error {
 	if before.Board.State != output.StateLeave {
-		if err := g.Client().Leave(ctx); err != nil {
+		if err := g.Client().Command(ctx, control.Leave); err != nil {
 			return cli.NotAccepted(err)
 		}
 	}

@@ -109,7 +109,7 @@ func (g *Group) forgetOnceStopped(ctx context.Context, board string) (err error)
 	defer cancel()
 	for range poll.Every(ctx, time.Second) {
 		g.Laptop.Fleet.UseAnyBoard()
-		_, failed := g.Client().Forget(ctx, control.Forgetting{Boards: []string{board}})
+		_, failed := g.Client().Call(ctx, control.Forget, control.Forgetting{Boards: []string{board}})
 		if failed == nil {
 			return nil
 		}
@@ -125,7 +125,7 @@ const stopDelay = 2 * time.Second
 
 // LeaveAsSigned is root's part of a leave that was signed on a laptop. The caller has verified the signature.
 func (g *Group) LeaveAsSigned(ctx context.Context, a signed.Action) error {
-	now, err := g.Client().ActionState(ctx, control.BoardRef{})
+	now, err := g.Client().Call(ctx, control.GetActionState, control.BoardRef{})
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ access because they have no role. It is safe to repeat the command, and to run
 it on all boards at once.`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			out, err := g.Client().SwitchAccess(cmd.Context(), true)
+			out, err := g.Client().Ask(cmd.Context(), control.TurnAccessOn)
 			if err != nil {
 				return err
 			}
@@ -63,10 +63,10 @@ func (g *Group) printMigrated(out control.Switched) {
 
 // warnOfMissingRoles names the applications that access control has shut out.
 func (g *Group) warnOfMissingRoles(ctx context.Context) {
-	users, err := g.Client().Users(ctx)
+	users, err := g.Client().Ask(ctx, control.GetUsers)
 	var issued []control.Certificate
 	if err == nil {
-		issued, err = g.Client().Certificates(ctx)
+		issued, err = g.Client().Ask(ctx, control.GetCertificates)
 	}
 	warning := ""
 	if err != nil {
@@ -102,7 +102,7 @@ members. The boards remember this choice, also through a recovery, until you run
 "agent access on" or "etcdctl auth enable".`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			out, err := g.Client().SwitchAccess(cmd.Context(), false)
+			out, err := g.Client().Ask(cmd.Context(), control.TurnAccessOff)
 			if err != nil {
 				return err
 			}
@@ -117,7 +117,7 @@ func (g *Group) accessListCommand() *cobra.Command {
 	return cli.ListCommand(g.App, &cobra.Command{
 		Use:   "list",
 		Short: "List etcd's users with their permissions and certificates",
-	}, (*control.Client).Users, func(users control.Users) error {
+	}, control.GetUsers, func(users control.Users) error {
 		switch {
 		case users.On:
 			fmt.Fprintln(g.Stdout, "Access control is on.")

@@ -157,7 +157,7 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 			return err
 		}
 	}
-	out, err := g.Client().IssueCertificate(ctx, o.Application)
+	out, err := g.Client().Call(ctx, control.IssueCertificate, o.Application)
 	if err != nil {
 		if made {
 			// Whatever the agent wrote in it keeps it.
@@ -192,7 +192,7 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 // as soon as the board's clock is set, and it would replace the files of one that works.
 func (g *Group) checkBoardClock(ctx context.Context) error {
 	if fleet := g.Laptop.Fleet; fleet != nil {
-		if _, err := g.Client().Certificates(ctx); err != nil { // the answer carries the board's time
+		if _, err := g.Client().Ask(ctx, control.GetCertificates); err != nil { // the answer carries the board's time
 			return err
 		}
 		return checkExpiryClock(fleet.Clock(), g.Now())
@@ -259,7 +259,7 @@ func (g *Group) certListCommand() *cobra.Command {
 	return cli.ListCommand(g.App, &cobra.Command{
 		Use:   "list",
 		Short: "List the certificates issued to applications",
-	}, (*control.Client).Certificates, func(list []control.Certificate) error {
+	}, control.GetCertificates, func(list []control.Certificate) error {
 		if len(list) == 0 {
 			fmt.Fprintln(g.Stdout, `No certificates have been issued to applications. See "agent cert issue --help".`)
 			return nil
@@ -307,7 +307,7 @@ off, and still serve the certificate. It learns of the revocation as soon as it
 reaches another board.`,
 		Args: cli.WithUsage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			out, err := g.Client().RevokeCertificates(cmd.Context(), args[0])
+			out, err := g.Client().Call(cmd.Context(), control.RevokeCertificates, args[0])
 			if err != nil {
 				return err
 			}

@@ -38,7 +38,7 @@ func (g *Group) checkCertificateDir(ctx context.Context, app *issueOptions) erro
 	} else if err != nil || block == nil {
 		return exit.Usage(elsewhere, "%w, and the directory does not hold a complete certificate to renew", occupied)
 	}
-	issued, err := g.Client().Certificates(ctx)
+	issued, err := g.Client().Ask(ctx, control.GetCertificates)
 	if err != nil {
 		return err
 	}

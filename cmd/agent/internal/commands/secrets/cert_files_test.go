@@ -118,7 +118,7 @@ func TestReissueKeepsOnlyTheDaysThatAreNotNamed(t *testing.T) {
 
 func TestCertOut_RefusesAPathThatTheEnvFileCannotHold(t *testing.T) {
 	a, f := newTestApp(t), &agenttest.Issuer{}
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: f})
+	agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: f})
 	if code, _, errs := a.Do(t, "cert", "issue", "web", "--out", a.RunDir+"/a\nB=c"); code != exit.BadUsage ||
 		f.Asked != nil {
 		t.Errorf("exit %d: %s; the agent heard %q", code, errs, f.Asked)

@@ -46,7 +46,7 @@ func TestDaysOnAClockThatWasNeverSet(t *testing.T) {
 	}{{"90", true, exit.Refused}, {"90", false, 0}, {"0", true, 0}} {
 		a := newTestApp(t)
 		a.ClockUnset = func() bool { return c.unset }
-		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: &agenttest.Issuer{}})
+		agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: &agenttest.Issuer{}})
 		dir := t.TempDir()
 		code, _, errs := a.Do(t, "cert", "issue", "web", "--out", dir, "--days", c.days)
 		files, err := os.ReadDir(dir)
@@ -87,7 +87,7 @@ func TestCert(t *testing.T) {
 			if err := os.Mkdir(filepath.Join(a.RunDir, "state"), 0o700); err != nil {
 				t.Fatal(err)
 			}
-			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: f})
+			agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: f})
 			code, out, errs := a.Do(t, strings.Fields(args)...)
 			if strings.Join(f.Asked, ",") != c.asked {
 				t.Errorf("%s: the agent heard %q, want %q", args, f.Asked, c.asked)
@@ -109,7 +109,7 @@ func TestCert(t *testing.T) {
 // TestCertOut writes the files for their owner alone, and never over others.
 func TestCertOut(t *testing.T) {
 	a, f := newTestApp(t), &agenttest.Issuer{On: true}
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: f})
+	agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: f})
 	dir := filepath.Join(a.RunDir, "out")
 	for i, want := range []int{exit.Done, exit.BadUsage} {
 		if code, out, errs := a.Do(t, "cert", "issue", "laptop", "--out", dir); code != want || len(f.Asked) != 1 {
@@ -146,7 +146,7 @@ func TestCertUsage(t *testing.T) {
 // A board that did not say that it refuses a certificate may still accept it, so the command has not succeeded.
 func TestCertRevokeNamesWhoDidNotConfirm(t *testing.T) {
 	a := newTestApp(t)
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: &agenttest.Issuer{Unconfirmed: []string{"pi-3"}}})
+	agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: &agenttest.Issuer{Unconfirmed: []string{"pi-3"}}})
 	if code, out, errs := a.Do(t, "cert", "revoke", "web"); code != exit.Failed || !strings.Contains(errs, "pi-3") {
 		t.Errorf("exit %d: %s%s", code, out, errs)
 	}
@@ -155,7 +155,7 @@ func TestCertRevokeNamesWhoDidNotConfirm(t *testing.T) {
 func TestCertLists(t *testing.T) {
 	for _, list := range []string{"cert", "access"} {
 		a := newTestApp(t)
-		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: &agenttest.Issuer{On: true}})
+		agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: &agenttest.Issuer{On: true}})
 		code, out, errs := a.Do(t, list, "list")
 		if code != exit.Done || errs != "" {
 			t.Errorf("%s list: exit %d: %s", list, code, errs)

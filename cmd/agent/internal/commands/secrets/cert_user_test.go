@@ -23,7 +23,7 @@ func TestCertForSaysWhoCanReadIt(t *testing.T) {
 		if err := os.Mkdir(filepath.Join(a.RunDir, "state"), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: &agenttest.Issuer{}})
+		agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: &agenttest.Issuer{}})
 		code, out, errs := a.Do(t, "cert", "issue", "web", "--for", account)
 		if code != exit.Done || !strings.Contains(out, want) {
 			t.Errorf("--for %s: exit %d: %s%s", account, code, out, errs)

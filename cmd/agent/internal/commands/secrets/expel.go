@@ -122,7 +122,7 @@ func (g *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 	if err != nil {
 		return err
 	}
-	issued, err := client.Certificates(ctx)
+	issued, err := client.Ask(ctx, control.GetCertificates)
 	if err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func (g *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 		Send: func(ctx context.Context) (err error) {
 			switch {
 			case file.path == "":
-				_, err = client.Expel(ctx, control.Expulsion{Boards: out})
+				_, err = client.Call(ctx, control.Expel, control.Expulsion{Boards: out})
 			case !given:
 				err = g.changeSecret(ctx, file, heading, out)
 			}
@@ -229,7 +229,7 @@ func recipientText(target control.Whereabouts, known time.Time) string {
 func (g *Group) confirmExpulsion(ctx context.Context, o cli.OperationOptions, before control.Status,
 	out []string, issued []control.Certificate, apps foundApplications) (string, error) {
 	// Check first, so that the owner is not asked to confirm an expulsion that would be refused.
-	who, err := g.Client().Expel(ctx, control.Expulsion{Boards: out, Check: true})
+	who, err := g.Client().Call(ctx, control.Expel, control.Expulsion{Boards: out, Check: true})
 	if err != nil {
 		return "", err
 	}
@@ -258,7 +258,7 @@ func (g *Group) confirmExpulsion(ctx context.Context, o cli.OperationOptions, be
 
 // refusedByAll reports whether no member answers this board's certificate any more.
 func (g *Group) refusedByAll(ctx context.Context, members []string) bool {
-	access, err := g.Client().Access(ctx)
+	access, err := g.Client().Ask(ctx, control.GetAccess)
 	if err != nil {
 		return false
 	}

@@ -50,7 +50,7 @@ func TestExpelFetchesTheServiceFileWithTheNewProfile(t *testing.T) {
 
 func TestExpelGoesOnIfTheKeysCannotBeRead(t *testing.T) {
 	a := newTestApp(t)
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: &agenttest.Issuer{},
+	agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: &agenttest.Issuer{},
 		Statuses: []control.Status{withSecrets("former00", "", control.SecretSettled)},
 		After:    []control.Status{withSecrets("ours0000", "", control.SecretSettled)}})
 	code, out, errs := a.Do(t, "expel", "pi-12", "--yes")

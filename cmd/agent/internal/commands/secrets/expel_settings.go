@@ -18,7 +18,7 @@ func (g *Group) survivingSettings(ctx context.Context, s control.Status) string 
 	if s.Rollout == nil {
 		return "" // this agent has no editions
 	}
-	e, err := g.Client().Editions(ctx)
+	e, err := g.Client().Ask(ctx, control.GetEditions)
 	if err != nil {
 		return fmt.Sprintf("Cannot read the fleet's settings (%v). Check them with %s.\n", err,
 			g.Reader().Quoted("agent profile show"))

@@ -20,9 +20,14 @@ import (
 // editedAgent is an agent whose editions can change between two questions.
 type editedAgent struct {
 	*agenttest.Agent
-	control.Roller
 	editions [2]control.Edition
 	asked    atomic.Int32
+}
+
+func (e *editedAgent) Register(s *control.Server) {
+	e.Agent.Register(s)
+	s.Answer(control.GetEditions, e.Editions)
+	s.Answer(control.GetRollout, e.Rollout)
 }
 
 func (e *editedAgent) Editions(context.Context) (control.Editions, error) {
@@ -70,8 +75,8 @@ func TestExpelShowsTheEditionThatStays(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		server := &http.Server{Handler: control.Handler(&editedAgent{editions: tt.editions,
-			Agent: &agenttest.Agent{Issuer: &agenttest.Issuer{}, Statuses: secret("former00"),
+		server := &http.Server{Handler: agenttest.Handler(&editedAgent{editions: tt.editions,
+			Agent: &agenttest.Agent{More: &agenttest.Issuer{}, Statuses: secret("former00"),
 				After: secret("ours0000")}})}
 		go func() { _ = server.Serve(l) }()
 		code, out, errs := a.Do(t, "expel", "pi-12", "--yes")

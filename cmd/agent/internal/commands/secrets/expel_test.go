@@ -13,7 +13,7 @@ import (
 func TestExpelOutlastsAnOpenRotation(t *testing.T) {
 	open := withSecrets("former00", "rotated0", control.SecretNext)
 	a := newTestApp(t)
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: &agenttest.Issuer{}, Statuses: []control.Status{open},
+	agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: &agenttest.Issuer{}, Statuses: []control.Status{open},
 		After: []control.Status{open, withSecrets("rotated0", "", control.SecretSettled),
 			withSecrets("rotated0", "ours0000", control.SecretComing),
 			withSecrets("another0", "", control.SecretSettled)}})
@@ -40,7 +40,7 @@ func TestExpelSaysWhoseSecretItIs(t *testing.T) {
 		"another0": {exit.Failed, "not to the one that this command created"},
 	} {
 		a := newTestApp(t)
-		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: &agenttest.Issuer{},
+		agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: &agenttest.Issuer{},
 			Statuses: []control.Status{withSecrets("former00", "", control.SecretSettled)},
 			After: []control.Status{withSecrets("former00", "ours0000", control.SecretComing),
 				withSecrets(last, "", control.SecretSettled)}})

@@ -109,7 +109,7 @@ func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 		text += " will retire the old secret. The etcd members restart one at a time, which usually takes less than " +
 			"a minute. Applications whose certificates were issued with the old secret will lose access."
 		if before.Fleet != nil && before.Fleet.Secret.Next != "" { // else the rotation is refused
-			if issued, err = client.Certificates(ctx); err != nil {
+			if issued, err = client.Ask(ctx, control.GetCertificates); err != nil {
 				return err
 			}
 			text += formerCertificates(before.Fleet.Secret, issued, g.Now())
@@ -117,7 +117,7 @@ func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 				return err
 			}
 		}
-		what = cli.Operation{Send: client.FinishRotate, Success: "Rotation complete. The old secret is retired",
+		what = cli.Operation{Send: g.Sender(control.FinishRotate), Success: "Rotation complete. The old secret is retired",
 			Incomplete: "some boards still accept the old secret"}
 	case stop:
 		text += " will cancel the rotation and keep the old secret."
@@ -130,7 +130,7 @@ func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 	default:
 		text += " will get a new secret. The etcd members restart one at a time, which usually takes less than a " +
 			"minute. The old secret keeps working until you run " + g.Reader().Quoted("agent rotate --finish") + "."
-		what = cli.Operation{Send: client.Rotate, Success: newSecretInUse,
+		what = cli.Operation{Send: g.Sender(control.Rotate), Success: newSecretInUse,
 			Incomplete: "some boards do not use the new secret yet"}
 		phase = control.SecretNext
 		if out.path != "" {
@@ -181,7 +181,7 @@ func (g *Group) stopRotation(ctx context.Context, o cli.OperationOptions, before
 	var now control.Secret
 	overtaken := func() bool { return now.Phase == control.SecretBoth || now.Phase == control.SecretNext }
 	err := g.ConfirmAndPerform(ctx, o, before, text,
-		cli.Operation{Send: g.Client().StopRotate, TimeoutHint: secretGoesOn,
+		cli.Operation{Send: g.Sender(control.StopRotate), TimeoutHint: secretGoesOn,
 			Success: "Cancelled the rotation", Incomplete: "some boards have not cancelled the rotation yet",
 			Done: func(s control.Status) bool {
 				if s.Fleet != nil {
@@ -207,7 +207,7 @@ func (g *Group) confirmAndStop(ctx context.Context, o cli.OperationOptions, text
 	if err != nil {
 		return err
 	}
-	if err := g.Client().StopRotate(ctx); err != nil {
+	if err := g.Client().Command(ctx, control.StopRotate); err != nil {
 		return cli.NotAccepted(err)
 	}
 	announce()

@@ -52,7 +52,7 @@ func TestTheEndOfASecretNamesTheApplicationsToRestart(t *testing.T) {
 		{"expel pi-1", withSecrets("former00", "", control.SecretSettled), false}, // the application's own board
 	} {
 		a := newTestApp(t)
-		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: &agenttest.Issuer{},
+		agenttest.Serve(t, a.RunDir, &agenttest.Agent{More: &agenttest.Issuer{},
 			Statuses: []control.Status{c.before}, After: []control.Status{settled}})
 		code, out, errs := a.Do(t, strings.Fields(c.command+" --yes")...)
 		_, advice, _ := strings.Cut(out, "restart it now")

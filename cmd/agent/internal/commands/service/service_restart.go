@@ -69,11 +69,7 @@ func (g *Group) restartWithLock(ctx context.Context, o restartOptions) error {
 	if err != nil {
 		return err
 	}
-	ask := g.Client().RestartAwaited
-	if o.noWait {
-		ask = g.Client().Restart
-	}
-	if err := ask(ctx); err != nil {
+	if err := g.Client().Send(ctx, control.Restart, control.RestartRequest{Awaited: !o.noWait}); err != nil {
 		return cli.NotAccepted(err)
 	}
 	if o.noWait {

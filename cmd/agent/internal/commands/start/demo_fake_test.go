@@ -85,7 +85,7 @@ func fakeBoard(args []string) int {
 		return 1
 	}
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		control.Handler(&agenttest.Agent{Statuses: []control.Status{fakeStatus(args)}}).ServeHTTP(w, r)
+		agenttest.Handler(&agenttest.Agent{Statuses: []control.Status{fakeStatus(args)}}).ServeHTTP(w, r)
 	})}
 	go func() { _ = server.Serve(l) }()
 	ended, end := context.WithCancel(ctx)

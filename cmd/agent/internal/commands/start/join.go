@@ -324,7 +324,7 @@ func (g *Group) joinService(ctx context.Context, o joinOptions, p *profiles.Prof
 			"unfinished, because that warning could not be cleared: %w. Run the same command again", err)
 	}
 	if rolling {
-		if err := g.Client().Restart(ctx); err != nil {
+		if err := g.Client().Send(ctx, control.Restart, control.RestartRequest{}); err != nil {
 			return cli.NotAccepted(err)
 		}
 	}
@@ -407,7 +407,7 @@ func (g *Group) joinAgain(ctx context.Context, patience time.Duration) (bool, er
 	if err != nil || !output.HasLeft(s) {
 		return false, nil
 	}
-	if err := g.Client().Join(ctx); err != nil {
+	if err := g.Client().Command(ctx, control.Join); err != nil {
 		return false, cli.NotAccepted(err)
 	}
 	return true, nil

@@ -37,3 +37,7 @@ func mayHaveEnded(p control.Rollout) bool {
 	}
 	return lags || p.State == rollout.Running
 }
+
+func progressOf(agent *control.Client) func(context.Context) (control.Rollout, error) {
+	return func(ctx context.Context) (control.Rollout, error) { return agent.Ask(ctx, control.GetRollout) }
+}

@@ -23,15 +23,15 @@ type View struct {
 
 // ReadView reads the progress first. If that shows no rollout, the versions in the reports are not on trial.
 func ReadView(ctx context.Context, agent *control.Client) (v View, err error) {
-	AwaitPrevious(ctx, agent.Rollout)
+	AwaitPrevious(ctx, progressOf(agent))
 	waiting, cancel := context.WithTimeout(ctx, informedWithin)
 	defer cancel()
 	for range poll.Every(waiting, poll.Often) {
-		if v.Progress, err = agent.Rollout(ctx); err != nil {
+		if v.Progress, err = agent.Ask(ctx, control.GetRollout); err != nil {
 			return v, err
 		}
 		if v.Progress.Informed {
-			v.Reports, err = agent.Reports(ctx)
+			v.Reports, err = agent.Ask(ctx, control.GetReports)
 			return v, err
 		}
 	}

@@ -30,8 +30,8 @@ type Fleet struct {
 
 // ReadFleet refuses a fleet that cannot take new settings now.
 func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) {
-	AwaitPrevious(ctx, agent.Rollout)
-	if f.Editions, err = agent.Editions(ctx); err != nil {
+	AwaitPrevious(ctx, progressOf(agent))
+	if f.Editions, err = agent.Ask(ctx, control.GetEditions); err != nil {
 		return f, err
 	}
 	s, err := statusWithMembers(ctx, agent.Status)
@@ -51,7 +51,7 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 	}
 	f.status = s
 	f.Voters = output.Voters(s)
-	reports, err := agent.Reports(ctx)
+	reports, err := agent.Ask(ctx, control.GetReports)
 	if err != nil {
 		return f, err
 	}
@@ -132,7 +132,7 @@ func WatchEdition(id string) Ended {
 
 // wayBack says whether the boards run the settings that they had before the request.
 func (f Fleet) wayBack(ctx context.Context, agent *control.Client) problem.Remedy {
-	reports, err := agent.Reports(ctx)
+	reports, err := agent.Ask(ctx, control.GetReports)
 	if err != nil || len(reports.Silent) > 0 || len(f.Boards) == 0 {
 		return problem.Hint(`run "agent status" to check that all boards have rolled back to the previous settings`)
 	}

@@ -118,7 +118,7 @@ func (o *Outcome) Watch(agent *control.Client, request signed.Request, id string
 		if p.State == rollout.Running || time.Since(asked) < askBoardsEvery {
 			return false
 		}
-		reports, err := agent.Reports(ctx)
+		reports, err := agent.Ask(ctx, control.GetReports)
 		if asked = time.Now(); err != nil {
 			return false
 		}

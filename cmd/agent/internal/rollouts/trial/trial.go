@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"muster/agent/control"
 	"muster/cmd/agent/internal/poll"
 	"muster/internal/rollout"
 )
@@ -17,11 +18,6 @@ const (
 	// askTimeout keeps an agent that hangs from stopping the caller's own clock.
 	askTimeout = 5 * time.Second
 )
-
-// Agent takes root's requests. control.Client is one.
-type Agent interface {
-	RolloutRequest(context.Context, rollout.Request) (rollout.Reply, error)
-}
 
 // Attempt is one command's attempt at a change. It may be stored, and continued by another process.
 type Attempt struct {
@@ -34,18 +30,18 @@ func New(c rollout.Change) Attempt { return Attempt{ID: rand.Text(), Change: c} 
 
 // Until repeats a stage until done is true, and returns the last reply. done also sees errors, because the agent may be
 // restarting. The error is that of ctx.
-func (t Attempt) Until(ctx context.Context, agent Agent, stage rollout.Stage, why string,
+func (t Attempt) Until(ctx context.Context, agent *control.Client, stage rollout.Stage, why string,
 	done func(rollout.Reply, error) bool) (rollout.Reply, error) {
 	return t.UntilFor(ctx, agent, stage, rollout.Reason{Why: why}, done)
 }
 
 // UntilFor is Until with the cause of a failure.
-func (t Attempt) UntilFor(ctx context.Context, agent Agent, stage rollout.Stage, reason rollout.Reason,
+func (t Attempt) UntilFor(ctx context.Context, agent *control.Client, stage rollout.Stage, reason rollout.Reason,
 	done func(rollout.Reply, error) bool) (last rollout.Reply, err error) {
 	request := rollout.Request{Change: t.Change, Attempt: t.ID, Stage: stage, Why: reason.Why, Cause: reason.Cause}
 	for range poll.Every(ctx, repeatEvery) {
 		asking, cancel := context.WithTimeout(ctx, askTimeout)
-		reply, err := agent.RolloutRequest(asking, request)
+		reply, err := agent.Call(asking, control.DriveChange, request)
 		cancel()
 		if err == nil {
 			last = reply
@@ -58,7 +54,7 @@ func (t Attempt) UntilFor(ctx context.Context, agent Agent, stage rollout.Stage,
 }
 
 // During repeats a stage while work runs, so that the agent knows that the command is alive.
-func (t Attempt) During(ctx context.Context, agent Agent, stage rollout.Stage, work func() error) error {
+func (t Attempt) During(ctx context.Context, agent *control.Client, stage rollout.Stage, work func() error) error {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var repeating sync.WaitGroup
 	defer repeating.Wait()

@@ -203,7 +203,7 @@ func (c *Command) followGuard(ctx context.Context, wanted string) error {
 			c.say(note.String())
 		} else if note.Step == Checking {
 			asking, cancel := context.WithTimeout(ctx, time.Second)
-			p, _ := c.Agent.Rollout(asking) // the agent restarts meanwhile
+			p, _ := c.Agent.Ask(asking, control.GetRollout) // the agent restarts meanwhile
 			cancel()
 			c.say(p.Why)
 		}

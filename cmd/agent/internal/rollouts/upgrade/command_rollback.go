@@ -16,7 +16,7 @@ func (c *Command) agentIsDead(ctx context.Context) bool {
 	const steady, patience = 2 * time.Second, 10 * time.Second
 	began, answers := time.Now(), time.Now()
 	for range poll.Every(ctx, poll.Often) {
-		switch _, err := c.Agent.Explain(ctx); {
+		switch _, err := c.Agent.Ask(ctx, control.GetExplanation); {
 		case err == nil && time.Since(answers) >= steady:
 			return false
 		case err == nil:

@@ -20,7 +20,7 @@ const lookTimeout = 5 * time.Second
 func (w *Watcher) look(ctx context.Context, watch rollout.Watch) rollout.Sight {
 	asking, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
-	reply, err := w.Agent.RolloutRequest(asking, watch.Request())
+	reply, err := w.Agent.Call(asking, control.DriveChange, watch.Request())
 	if watch.Knows(reply) {
 		return rollout.Sight{Reply: reply}
 	}

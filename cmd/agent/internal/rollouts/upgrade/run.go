@@ -106,7 +106,7 @@ func (r *Runner) act(ctx context.Context, g guard, do action) (err error) {
 	case askRestart:
 		asking, cancel := context.WithTimeout(ctx, restartGrace)
 		defer cancel()
-		err = r.Agent.Restart(asking)
+		err = r.Agent.Send(asking, control.Restart, control.RestartRequest{})
 	case forceRestart:
 		err = systemd.Restart(ctx)
 	case rehearse:
@@ -161,11 +161,11 @@ func (r *Runner) inspect(ctx context.Context, oldEtcd int) error {
 func Rehearse(ctx context.Context, agent *control.Client) (restored bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, rehearseTimeout)
 	defer cancel()
-	list, err := agent.Snapshots(ctx)
+	list, err := agent.Ask(ctx, control.GetSnapshots)
 	if err != nil || len(list.Here) == 0 {
 		return false, err
 	}
-	_, err = agent.RehearseSnapshot(ctx, list.Here[0].Name)
+	_, err = agent.Call(ctx, control.RehearseSnapshot, list.Here[0].Name)
 	return err == nil, err
 }
 
