@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"muster/integration/fleet"
+	"muster/integration/outside"
 	"muster/integration/scenarios/internal/diagnosis"
 	"muster/internal/testtier"
 )
@@ -18,4 +19,17 @@ func TestDiskFull_RunDirectory(t *testing.T) {
 	f.Eventually("the doctor names it", diagnosis.Doctor(f.Boards(), diagnosis.Finds("disk/run", "/run/muster"), diagnosis.Count("broken", 0)))
 	b.Remove("/run/muster/ballast")
 	f.Await("the warning ends", f.Boards(), diagnosis.Lacks("disk/run"))
+}
+
+func TestDiskFull_FileSizeLimit(t *testing.T) {
+	testtier.Extended(t)
+	f, b, before, w := onDisk(t)
+	f.StopAgent(b)
+	b.StartCommand("prlimit", "--fsize=1000000", "agent", "join", "--profile", fleet.ProfilePath, "--foreground")
+	// etcd notices the limit only when its log or database reaches it.
+	f.Insist(fleet.Without(f.Boards(), b)[0], "seq 180000 | etcdctl put large")
+	f.Await("it names the limit", f.Pick(b.Index), outside.InState("disk/full"), outside.Reports("disk/file-size"))
+	f.StopAgent(b)
+	f.Start(b)
+	recovers(f, b, before, w)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync"
 	"testing"
 
 	"muster/integration/boards"
@@ -63,4 +64,25 @@ func logged(b *boards.Board, words string) error {
 		return errors.New("its log does not say so")
 	}
 	return nil
+}
+
+// TestLeaderCongested_ByABacklog writes values of which each alone would pass the link within etcd's request timeout.
+func TestLeaderCongested_ByABacklog(t *testing.T) {
+	testtier.Extended(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.ThreeVoters)
+	client := f.LocalClient(c.Leader)
+	c.Leader.LimitLink(1_000_000)
+	ctx, cancel := context.WithCancel(t.Context())
+	var writers sync.WaitGroup
+	defer writers.Wait()
+	defer cancel()
+	for range 8 {
+		writers.Go(func() {
+			for ctx.Err() == nil {
+				_, _ = client.Put(ctx, "large", strings.Repeat("x", 200_000)) // most of them time out
+			}
+		})
+	}
+	f.Eventually("the leader steps down", func(context.Context) error { return logged(c.Leader, "state=leader/congested") })
 }
