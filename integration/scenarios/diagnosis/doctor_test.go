@@ -15,7 +15,8 @@ import (
 func TestDoctor_FromEveryBoard(t *testing.T) {
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
-	f.AwaitDoctor("that all is well", f.Boards(), "Checked 4 boards of lab", " 0 broken")
+	diagnosis.Await(f.Within(fleet.UntilTold), "that all is well", f.Boards(), diagnosis.Passes("port", "4 boards"),
+		diagnosis.Count("broken", 0))
 	shut := c.Followers[0]
 	shut.BlockPorts("tcp", 2380)
 	mustMention(t, f.AwaitFinding(f.Boards(), "port/firewall", shut), shut.Address()+":2380 through eth0", "timeout",

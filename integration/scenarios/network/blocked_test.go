@@ -58,7 +58,7 @@ func TestBlocked_Gossip(t *testing.T) {
 		diagnosis.Warns("port/gossip", "UDP", "7946", b.Hostname))
 	f.Within(fleet.UntilTold).Await("it names the others", []*boards.Board{b},
 		diagnosis.Warns("port/gossip", "UDP", "7946"), outside.Says(c.Leader.Hostname, c.Followers[1].Hostname))
-	f.AwaitDoctor("whose firewall drops it", f.Boards(), "UDP port 7946 on "+b.Hostname)
+	diagnosis.Await(f.Within(fleet.UntilTold), "whose firewall drops it", f.Boards(), diagnosis.Blames(b, "port", "UDP", "7946"))
 	f.Show("with UDP dropped", f.Boards()...)
 	b.UnblockPorts()
 	f.Within(fleet.UntilTold).Await("none says so any more", f.Boards(), outside.Settled(3, 0),
