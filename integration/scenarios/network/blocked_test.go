@@ -1,6 +1,7 @@
 package network
 
 import (
+	"fmt"
 	"net"
 	"strings"
 	"testing"
@@ -123,4 +124,50 @@ func TestBlocked_OwnCable(t *testing.T) {
 	f.Await("it is back", f.Boards(), outside.Settled(3, 1), outside.SeesAlive(4), outside.MayFail(1))
 	f.Throughout("no path counts as blocked", 20*time.Second, others, outside.MayFail(1),
 		diagnosis.Lacks("port/between-voters"))
+}
+
+// TestBlocked_IsolatingWiFi has both followers on a Wi-Fi that passes nothing between its clients. The leader and the
+// standby are wired, and reach every board.
+func TestBlocked_IsolatingWiFi(t *testing.T) {
+	testtier.Extended(t)
+	f := fleet.New(t, 4)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	one, other := c.Followers[0], c.Followers[1]
+	wired, both := fleet.Without(f.Boards(), one, other), one.Hostname+" and "+other.Hostname
+	told := func(when string) {
+		t.Helper()
+		f.Within(fleet.UntilTold).Await("which path fails, "+when, wired, diagnosis.Warns("port/between-voters", both))
+		f.Await("no voter may fail, "+when, f.Boards(), mayFail(0))
+		diagnosis.Await(f.Within(fleet.UntilTold), "the cause, "+when, f.Boards(), diagnosis.Finds("port/apart", both), diagnosis.Count("broken", 1))
+	}
+	f.DropLarge(one.Index, other.Index, 0)
+	told("after they have met")
+	for _, b := range c.Followers {
+		b.PowerCut()
+		f.Start(b)
+		f.Await("it votes again", f.Pick(b.Index), outside.WhySays("is running as a voter and the cluster has a quorum"))
+	}
+	f.Await("they do not know each other", c.Followers, outside.SeesAlive(3))
+	told("when they have never met")
+	f.Show("on an isolating Wi-Fi", f.Boards()...)
+	leader := f.Pick(c.Leader.Index)
+	f.Must(c.Leader, "agent", "service", "restart", "--no-wait")
+	waits := outside.WhySays("The restart is waiting, because etcd peer connections have failed between " + both)
+	f.Await("the wired voter does not restart", leader, waits)
+	f.Throughout("it keeps waiting", 5*time.Second, leader, waits)
+	f.Heal()
+	f.Within(fleet.UntilTold).Await("it has restarted", leader, diagnosis.Lacks("restart/asked"))
+	f.Within(fleet.UntilTold).Await("all is well", f.Boards(), outside.MayFail(1),
+		diagnosis.Lacks("port/between-voters"))
+	diagnosis.Await(f.Within(fleet.UntilTold), "that all paths are open", f.Boards(), diagnosis.Passes("port", "4 boards"))
+}
+
+// mayFail is outside.MayFail, whomever a board takes for down.
+func mayFail(n int) outside.Condition {
+	return outside.Each(func(s outside.Status) error {
+		if got := s.Margin.MayFail; got == nil || *got != n {
+			return fmt.Errorf("want a margin of %d, it says %q: %v", n, s.Margin.Text, s)
+		}
+		return nil
+	})
 }
