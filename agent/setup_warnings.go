@@ -66,8 +66,7 @@ func readDetail(path string) (string, error) {
 // displayable turns a script's text into one short, printable line. A long text loses its middle, because programs
 // such as apt give the cause last.
 func displayable(detail string) string {
-	// A laptop with 0.5.0 takes what follows a semicolon for a remedy, and rewrites the commands in it.
-	line := []rune(strings.ReplaceAll(strings.Join(strings.Fields(detail), " "), "; ", ", "))
+	line := []rune(strings.Join(strings.Fields(detail), " "))
 	if len(line) > detailShown {
 		return quote.Text(string(line[:detailShown/2]) + "…" + string(line[len(line)-detailShown/2:]))
 	}

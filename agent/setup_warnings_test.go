@@ -24,7 +24,6 @@ func TestSetupProblems(t *testing.T) {
 		"no detail":     {map[string]string{"setup/failing": "\n"}, []string{failing}},
 		"several lines": {map[string]string{"setup/failing": "W: one\r\n\n\tE: two\n"}, []string{failing + ": W: one E: two"}},
 		"unprintable":   {map[string]string{"setup/failing": "\x1b[2J\x00\xff"}, []string{failing + `: \x1b[2J\x00` + "\ufffd"}},
-		"like a remedy": {map[string]string{"setup/failing": "a;\nrun `agent leave`"}, []string{failing + ": a, run `agent leave`"}},
 		"long": {map[string]string{"setup/failing": "apt " + strings.Repeat("ä", 5000) + " E: why"},
 			[]string{failing + ": apt " + strings.Repeat("ä", 296) + "…" + strings.Repeat("ä", 293) + " E: why"}},
 		"unreadable file": {map[string]string{"setup/failing/inside": ""},

@@ -10,8 +10,6 @@ import (
 type AccessDuty struct {
 	// Pending says that access control is off, although the owner has not turned it off.
 	Pending bool `json:"AccessPending,omitempty"`
-	// Migrated comes with Pending, and says that the users need no migration from 0.5.0.
-	Migrated bool `json:"AccessMigrated,omitempty"`
 	// Lagging says that Muster's records in etcd have yet to follow etcd's own switch.
 	Lagging bool `json:"AccessLagging,omitempty"`
 }
@@ -49,13 +47,12 @@ func EnablesAccess(s State) bool {
 	})
 }
 
+// delaysAccess reports whether a member is online without TLS. Its agent has no certificate, and would be locked out
+// before it could finish its switch to TLS.
 func delaysAccess(s State, m Member) bool {
-	if !strings.HasPrefix(m.PeerURL, "https://") {
-		// An agent without TLS has no certificate, and would be locked out before it could finish its switch to TLS.
-		return slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Member == m.ID && p.Alive }) ||
-			slices.ContainsFunc(s.Etcd.Progress, func(p Progress) bool { return p.Member == m.ID && p.Active })
+	if strings.HasPrefix(m.PeerURL, "https://") {
+		return false
 	}
-	// The one migration waits even for an offline board, because 0.5.0 issues certificates that are meant to have all keys.
-	return !s.Etcd.AccessDuty.Migrated &&
-		!slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Member == m.ID && p.EnforcesAccess })
+	return slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Member == m.ID && p.Alive }) ||
+		slices.ContainsFunc(s.Etcd.Progress, func(p Progress) bool { return p.Member == m.ID && p.Active })
 }

@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -20,37 +21,36 @@ func TestEnablesAccess(t *testing.T) {
 		change func(*State)
 		want   bool
 	}{
-		{"all members are upgraded", func(*State) {}, true},
+		{"all members have TLS", func(*State) {}, true},
 		{"it is on, or the owner has turned it off", func(s *State) { s.Etcd.AccessDuty.Pending = false }, false},
 		{"a follower", func(s *State) { s.Etcd.Leader = false }, false},
 		{"the member list is unknown", func(s *State) { s.Cluster = Cluster{} }, false},
-		{"a member with 0.5.0", func(s *State) { s.peer("b").EnforcesAccess = false }, false},
-		{"a member with 0.5.0 is off", func(s *State) { s.peer("b").EnforcesAccess, s.peer("b").Alive = false, false }, false},
-		{"an upgraded member is off", func(s *State) { s.peer("b").Alive = false }, true},
-		{"a member's board is unknown", func(s *State) { s.peer("b").Member = "" }, false},
-		{"migrated, and a member's board is unknown", func(s *State) { s.Etcd.AccessDuty.Migrated, s.peer("b").Member = true, "" }, true},
-		{"migrated, and a member has 0.5.0",
-			func(s *State) { s.Etcd.AccessDuty.Migrated, s.peer("b").EnforcesAccess = true, false }, true},
-		{"migrated, and a member has no TLS yet", func(s *State) { plainHTTP(s); s.Etcd.AccessDuty.Migrated = true }, false},
+		{"a member is off", func(s *State) { s.peer("b").Alive = false }, true},
+		{"a member's board is unknown", func(s *State) { s.peer("b").Member = "" }, true},
 		{"a member without TLS is gone", func(s *State) { plainHTTP(s); s.peer("b").Member, s.Etcd.Progress = "", nil }, true},
 		{"only raft shows a member without TLS", func(s *State) {
 			plainHTTP(s)
 			s.peer("b").Alive, s.Etcd.Progress = false, []Progress{{Member: s.peer("b").Member, Active: true}}
 		}, false},
-		{"a standby with 0.5.0", func(s *State) { s.Peers = append(s.Peers, Peer{ID: "z", Alive: true}) }, true},
 		{"a member has no TLS yet", plainHTTP, false},
 		{"a member without TLS is off", func(s *State) { plainHTTP(s); s.peer("b").Alive, s.Etcd.Progress = false, nil }, true},
 	} {
 		s := voter()
 		s.Etcd.Leader = true
 		s.Etcd.AccessDuty.Pending = true
-		for i := range s.Peers {
-			s.Peers[i].EnforcesAccess = true
-		}
 		c.change(&s)
 		if got := EnablesAccess(s); got != c.want {
 			t.Errorf("%s: %t", c.name, got)
 		}
+	}
+}
+
+// A leader with 0.6.0 turns access control back on only once every member's metadata has this key.
+func TestAMemberSaysThatItEnforcesAccess(t *testing.T) {
+	s := voter()
+	b, err := EncodeMetadata(Metadata(s, Own{Self: s.Self, Disk: s.Disk}), room)
+	if err != nil || !strings.Contains(string(b), `"ac":true`) {
+		t.Errorf("%s, %v", b, err)
 	}
 }
 

@@ -13,8 +13,7 @@ type Ledger struct {
 	Lost       []LostWrites `json:"lost_writes,omitempty"`
 	Rewinds    []Rewind     `json:"rewinds,omitempty"`
 	Operations []Operation  `json:"orders,omitempty"`
-	// Rescues has the rescued databases, and Snapshots each board's newest verified snapshot. They are two lists,
-	// because 0.5.0 takes every entry of the first for a rescued database.
+	// Rescues has the rescued databases, and Snapshots each board's newest verified snapshot.
 	Rescues   []StoredSnapshot `json:"rescues,omitempty"`
 	Snapshots []StoredSnapshot `json:"snapshots,omitempty"`
 }

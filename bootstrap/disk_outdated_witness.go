@@ -23,7 +23,7 @@ type MemberHost struct {
 // WitnessAnswer is a witness's answer: what another board remembers of the members that this board started.
 type WitnessAnswer struct {
 	Board       string       `json:"Board"`
-	MemberHosts []MemberHost `json:"Owners"` // 0.5.0 sends and reads this name
+	MemberHosts []MemberHost `json:"Owners"` // 0.6.0 sends and reads this name
 	Saw         []string     `json:"Saw"`    // the members that the witness's present agent has seen run
 	Others      int          `json:"Others"` // how many members of other boards the witness knows
 	// History is the witness's own log position; nil: unknown.

@@ -28,7 +28,7 @@ func TestRunning(t *testing.T) {
 	}
 }
 
-// TestWitnessAnswerOfTheVersionBefore: in an upgrade boards with 0.5.0 and with this version ask each other how far a
+// TestWitnessAnswerOfTheVersionBefore: in an upgrade boards with 0.6.0 and with this version ask each other how far a
 // member's log was. A name that only one of them knows would read as "nobody remembers more", and an old disk would be
 // started.
 func TestWitnessAnswerOfTheVersionBefore(t *testing.T) {

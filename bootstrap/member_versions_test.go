@@ -133,6 +133,13 @@ func TestMetadataShowsItsFormat(t *testing.T) {
 	}
 }
 
+// Package discovery reads the key by itself, here and in 0.6.0. It lists a board without the key as alive on hearsay.
+func TestMetadataAsksForLivenessChallenges(t *testing.T) {
+	if b, err := EncodeMetadata(Metadata(voter(), Own{}), room); err != nil || !strings.Contains(string(b), `"5":true`) {
+		t.Errorf("%s, %v", b, err)
+	}
+}
+
 func TestStandbyWhoseStoredPlanHasNoBallotIsASpare(t *testing.T) {
 	whole := *plan()
 	whole.Ballot = founding.Ballot{Counter: 1, Board: "a", Life: "a1"}
@@ -162,7 +169,7 @@ func TestAnOldBoardIsNotReliedOnForSnapshots(t *testing.T) {
 }
 
 func TestAnOldBoardIsPresentButNoMember(t *testing.T) {
-	for version, old := range map[string]bool{"0.4.0+7.gabc": true, "0~dev.5": true, "0.5.0": false, "": false} {
+	for version, old := range map[string]bool{"0.5.0": true, "0~dev.5": true, "0.6.0": false, "0.6.0+7.gabc": false, "": false} {
 		s := voter()
 		s.peer("d").Version = version
 		if spares := standbys(s); (len(spares) == 0) != old {

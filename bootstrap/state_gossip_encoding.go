@@ -53,7 +53,7 @@ func EncodeMetadata(p Peer, most int) ([]byte, error) {
 		func() { p.Snapshot, p.Measures.Used = 0, 0 }, func() { p.AlarmOf = "" }, func() { p.Missed = Missed{} },
 		func() { p.Link = LinkUnknown },
 		func() { p.AccessOverdue = false },  // the other voters show it too
-		func() { p.EnforcesAccess = false }, // the leader waits for it
+		func() { p.EnforcesAccess = false }, // a leader with 0.6.0 waits for it
 		func() { p.MemoryMiB = 0 },          // the others remember it
 		func() { p.Unreached = "" },         // the voters at the other ends show it too
 		func() { p.CatchUp = CatchUp{} }, func() { p.Was = "" }, func() { p.Mislists = "" },

@@ -96,21 +96,6 @@ func TestEveryFactHasItsKey(t *testing.T) {
 	visit(reflect.TypeFor[Peer]())
 }
 
-// TestVersionsReadEachOther: a new key must differ from all others by more than case, because 0.5.0 decodes with
-// package encoding/json, which would take it for the other key. 0.5.0 knows both keys of each pair that is listed here.
-func TestVersionsReadEachOther(t *testing.T) {
-	const paired = "b B n N r R v V"
-	seen := map[string]string{}
-	for _, f := range fieldsOf(reflect.ValueOf(Peer{})) {
-		folded := strings.ToLower(f.key)
-		if before := seen[folded]; before != "" && !strings.Contains(paired, before+" "+f.key) &&
-			!strings.Contains(paired, f.key+" "+before) {
-			t.Errorf("0.5.0 takes the key %q for %q", f.key, before)
-		}
-		seen[folded] = f.key
-	}
-}
-
 func TestLongNamesAreCut(t *testing.T) {
 	for name, long := range map[string]string{
 		"ASCII":   strings.Repeat("n", 300),

@@ -7,9 +7,7 @@ import (
 
 // Peer is another board of the fleet: the fields of its gossip metadata, followed by gossip's view of the board.
 //
-// The `gossip` tags are the wire keys (state_gossip_encoding.go), short because the metadata is limited to 512 bytes. A
-// new key must differ from all others by more than case, because 0.5.0 matches keys case-insensitively (package
-// encoding/json).
+// The `gossip` tags are the wire keys (state_gossip_encoding.go), short because the metadata is limited to 512 bytes.
 type Peer struct {
 	// Board ID, 16 hex digits.
 	ID string `json:"ID" gossip:"b"`
@@ -19,7 +17,8 @@ type Peer struct {
 	Name string `json:"Name" gossip:"n"`
 	// Counts the updates of one board's metadata; the highest is current.
 	Seq uint64 `json:"Seq" gossip:"q"`
-	// It answers gossip's liveness probes. Always set, because 0.5.0 asks nothing of a board without it.
+	// It answers liveness challenges. This is always set, because package discovery reads the key, here and in 0.6.0,
+	// and does not challenge a board without it.
 	Answers bool   `json:"Answers" gossip:"5"`
 	Version string `json:"Version" gossip:"v"`
 	// The metadata's format; 0 means 1.
@@ -91,7 +90,7 @@ type Peer struct {
 	Space SpaceSigns `json:"Space,omitempty" gossip:"qs"`
 	// etcd's access control denies its agent all changes.
 	ShutOut bool `json:"ShutOut" gossip:"x"`
-	// It has a member, and its version keeps access control on by default.
+	// It has a member. Only 0.6.0 reads this: as leader, it turns access control on only if every member has it set.
 	EnforcesAccess bool `json:"EnforcesAccess,omitempty" gossip:"ac"`
 	// Its member has been without access control for a minute, although the owner has not turned that off.
 	AccessOverdue bool `json:"AccessOverdue,omitempty" gossip:"ao"`

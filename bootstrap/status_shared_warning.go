@@ -11,7 +11,8 @@ import (
 // metadata is small and must change rarely. The zero value means unknown.
 type SharedWarning struct {
 	ID string `json:"ID,omitempty" gossip:"wi"`
-	// Grade travels too, so that 0.5.0 can grade a kind that it does not know. Fine: it has no such warning.
+	// Grade is sent too, so that an older board can grade a kind that it does not know. It is Fine if the board has no
+	// warning to share.
 	Grade problem.Grade `json:"Grade" gossip:"wg"`
 	// Specific says that its remedy is not the usual one of its kind, or contains facts.
 	Specific bool `json:"Specific,omitempty" gossip:"ws"`

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// knownVersion is the key "version" of peers.json. It stays 1, because 0.5.0 ignores a file with another number.
+	// knownVersion is the key "version" of peers.json. It stays 1, because 0.6.0 ignores a file with another number.
 	knownVersion = 1
 	maxKnown     = 64
 	maxKnownFile = 64 << 10

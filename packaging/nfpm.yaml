@@ -27,7 +27,7 @@ deb:
   fields:
     # `agent upgrade` must know it before it installs anything.
     Etcd-Version: ${ETCD_VERSION}
-    # `agent card` and `agent install` refuse an application that the package cannot set up.
+    # `agent card` and `agent install` of 0.6.0 refuse an application that is not listed here.
     Muster-Applications: k3s postgresql
 scripts:
   preinstall: packaging/preinst

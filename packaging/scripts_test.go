@@ -213,20 +213,20 @@ func TestPreinstRefusesARunningOldVersion(t *testing.T) {
 		host host
 		args string
 	}{
-		"the last old release":    {refusing("active"), "upgrade 0.4.0 1.0"},
-		"a build after it":        {refusing("active"), "upgrade 0.4.0+700.g0123456789ab+dirty 1.0"},
+		"the last old release":    {refusing("active"), "upgrade 0.5.0 1.0"},
+		"a build after it":        {refusing("active"), "upgrade 0.5.0+700.g0123456789ab+dirty 1.0"},
 		"the first packages":      {refusing("active"), "upgrade 0~dev.5+gfa232c7 1.0"},
-		"it is starting":          {refusing("activating"), "upgrade 0.4.0 1.0"},
-		"it is still stopping":    {refusing("deactivating"), "upgrade 0.4.0 1.0"},
-		"it is stopped":           {host{running: true, state: "inactive"}, "upgrade 0.4.0 1.0"},
-		"it has failed":           {host{running: true, state: "failed"}, "upgrade 0.4.0 1.0"},
-		"no systemd":              {host{state: "active"}, "upgrade 0.4.0 1.0"},
-		"another root":            {host{running: true, state: "active", chroot: true}, "upgrade 0.4.0 1.0"},
+		"it is starting":          {refusing("activating"), "upgrade 0.5.0 1.0"},
+		"it is still stopping":    {refusing("deactivating"), "upgrade 0.5.0 1.0"},
+		"it is stopped":           {host{running: true, state: "inactive"}, "upgrade 0.5.0 1.0"},
+		"it has failed":           {host{running: true, state: "failed"}, "upgrade 0.5.0 1.0"},
+		"no systemd":              {host{state: "active"}, "upgrade 0.5.0 1.0"},
+		"another root":            {host{running: true, state: "active", chroot: true}, "upgrade 0.5.0 1.0"},
 		"the oldest that may run": {active, "upgrade " + release.Oldest + " 1.0"},
-		"a build after that":      {active, "upgrade 0.5.0+12.gabc 1.0"},
+		"a build after that":      {active, "upgrade 0.6.0+12.gabc 1.0"},
 		"a later release":         {active, "upgrade 0.10.0 1.0"},
 		"a first installation":    {active, "install"},
-		"a failed downgrade":      {active, "abort-upgrade 0.4.0"},
+		"a failed downgrade":      {active, "abort-upgrade 0.5.0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			calls, said := c.host.script(t, "preinst", strings.Fields(c.args)...)

@@ -226,7 +226,7 @@ func (p *Profile) Preferences() string {
 	}
 	lists := strings.ToLower(fmt.Sprintf("%q %q", slices.Sorted(slices.Values(p.VotersPrefer)),
 		slices.Sorted(slices.Values(p.NeverVote))))
-	if len(p.Zones) > 0 { // without zones, the digest must equal the one that 0.5.0 gossips
+	if len(p.Zones) > 0 { // without zones, the digest must equal the one that 0.6.0 gossips
 		lists += yamlZones(p.Zones)
 	}
 	sum := sha256.Sum256([]byte(lists))

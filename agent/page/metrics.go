@@ -46,14 +46,14 @@ type figures struct {
 // sample reports one value of the metric muster_NAME. labels are pairs of name and value.
 type sample func(name, help string, value float64, labels ...string)
 
-func sampler(to chan<- prometheus.Metric, kind prometheus.ValueType) sample {
+func sampler(to chan<- prometheus.Metric) sample {
 	return func(name, help string, value float64, labels ...string) {
 		var names, values []string
 		for i := 0; i < len(labels); i += 2 {
 			names, values = append(names, labels[i]), append(values, labels[i+1])
 		}
 		desc := prometheus.NewDesc("muster_"+name, help, names, nil)
-		to <- prometheus.MustNewConstMetric(desc, kind, value, values...)
+		to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, values...)
 	}
 }
 
@@ -62,7 +62,7 @@ func (figures) Describe(chan<- *prometheus.Desc) {}
 
 func (f figures) Collect(to chan<- prometheus.Metric) {
 	s := f.status
-	gauge, untyped := sampler(to, prometheus.GaugeValue), sampler(to, prometheus.UntypedValue)
+	gauge := sampler(to)
 	gauge("board_info", "Always 1. The labels describe this board.", 1, "name", s.Board.Name, "id", s.Board.ID, "role", s.Board.Role,
 		"version", s.Board.Version)
 	for _, row := range bootstrap.Rows() {
@@ -91,10 +91,6 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 		gauge("disk_sync_p50_seconds", "Median latency of a small synced write when the disk was benchmarked.", d.P50/1000)
 		gauge("disk_sync_p99_seconds", "99th percentile latency of a small synced write when the disk was "+
 			"benchmarked.", d.P99/1000)
-		// Released under this name. A gauge may not have the label, and a summary needs a sum, which is not stored.
-		const help = "Deprecated: use muster_disk_sync_p50_seconds and muster_disk_sync_p99_seconds."
-		untyped("disk_sync_seconds", help, d.P50/1000, "quantile", "0.5")
-		untyped("disk_sync_seconds", help, d.P99/1000, "quantile", "0.99")
 		if d.Written != nil {
 			gauge("disk_written_bytes_per_day", "Bytes that the agent and etcd write to the disk per day.", float64(*d.Written))
 		}

@@ -16,8 +16,7 @@ import (
 )
 
 // TestMetricsAreDocumented holds the table in docs/operate/monitoring.md to the metrics and their labels. It reads the
-// source, because a scrape omits every metric whose value is unknown. The only untyped metric is deprecated, and is
-// left out of the manual.
+// source, because a scrape omits every metric whose value is unknown.
 func TestMetricsAreDocumented(t *testing.T) {
 	source, err := os.ReadFile("metrics.go")
 	if err != nil {
@@ -70,8 +69,7 @@ func TestMetricsPassTheLinter(t *testing.T) {
 	if problems, err := promlint.New(strings.NewReader(scrape)).Lint(); err != nil || len(problems) > 0 {
 		t.Errorf("%v, %v", problems, err)
 	}
-	for _, want := range []string{"muster_disk_sync_p50_seconds 0.002", "muster_disk_sync_p99_seconds 0.012",
-		`muster_disk_sync_seconds{quantile="0.5"} 0.002`, `muster_disk_sync_seconds{quantile="0.99"} 0.012`} {
+	for _, want := range []string{"muster_disk_sync_p50_seconds 0.002", "muster_disk_sync_p99_seconds 0.012"} {
 		if !strings.Contains(scrape, "\n"+want+"\n") {
 			t.Errorf("no %s in\n%s", want, scrape)
 		}

@@ -6,7 +6,8 @@ import (
 	"muster/profiles"
 )
 
-// laterDefaults drops some keys while they have their defaults, as 0.5.0 does, so that an upgrade changes no ID.
+// laterDefaults drops the keys that were added after the first release, as long as they have their defaults. Boards have
+// stored IDs that earlier releases computed, and an upgrade must not change them.
 var laterDefaults = strings.NewReplacer("\nzones: {}", "", "\nhostname: \"\"", "", "  probation: 24h\n", "",
 	"  checks: []\n", "", "alert:\n  ping: \"\"\n", "")
 

@@ -32,8 +32,7 @@ func (a *accessWatch) poll(s *etcdserver.EtcdServer, r *reporter) {
 		shutOut = s.AuthStore().IsAdminPermitted(&auth.AuthInfo{Username: a.user}) != nil
 		if a.expected {
 			records := storedAccess(s.AuthStore())
-			duty = bootstrap.AccessDuty{Pending: records.pending(), Migrated: records.pending() && records.migrated(),
-				Lagging: records.lagging()}
+			duty = bootstrap.AccessDuty{Pending: records.pending(), Lagging: records.lagging()}
 		}
 	}) {
 		return

@@ -74,7 +74,7 @@ func TestCardWhileTheSiteIsOffline(t *testing.T) {
 		{"stranger", "", exit.NoAgent, "cannot log in"},
 	} {
 		a, card, deb := laptopOfSite(t, c.remembered), t.TempDir(), filepath.Join(t.TempDir(), "a.deb")
-		clitest.MustWrite(t, deb, signedtest.DebWithSetups("1.2.3", "arm64"))
+		clitest.MustWrite(t, deb, signedtest.Deb("muster", "1.2.3", "arm64"))
 		clitest.MustWrite(t, filepath.Join(card, "user-data"), []byte("#cloud-config\n"))
 		clitest.MustWrite(t, filepath.Join(card, "meta-data"), nil)
 		code, out, errs := a.Do(t, append([]string{"card", card, "--yes", "--package", deb}, strings.Fields(c.flags)...)...)

@@ -79,35 +79,11 @@ func TestApplications(t *testing.T) {
 	r.ledger.Step("end", r.ledger.WakeQuiet)
 }
 
-// TestApplications_AccessControlTurnsOn upgrades a fleet of 0.5.0 in which access control is off.
-func TestApplications_AccessControlTurnsOn(t *testing.T) {
-	if !testtier.Measuring() {
-		t.Skip("make applications runs it: its leases of 5 s need an idle machine")
+func newRoutine(t *testing.T) *routine {
+	version := firstVersion
+	if *routineReleased {
+		version = releasedVersion
 	}
-	r := foundRoutine(t, oldestVersion)
-	// Debian's Patroni does not start if etcd refuses its login as unnecessary, but one that runs carries on.
-	r.run("agent access on")
-	r.postgres = installPostgres(t, r.ledger, r.all[:3])
-	r.postgres.use(r.all[4])
-	r.run("agent access off")
-	for _, b := range r.all {
-		must(t, b, "sh", "-c", "agent cert issue app --role app/:rw --for nobody && agent cert issue tool --for nobody")
-		r.ledger.WithCertificate(hostOf(b), "app")
-		r.ledger.WithCertificate(hostOf(b), "tool")
-	}
-	r.ledger.Step("start", r.postgres.awaitCycle)
-	r.run("agent etcdctl auth status | grep false")
-	r.ledger.Step("upgrade", func() {
-		r.upgrade()
-		r.run("agent etcdctl auth status | grep true")
-		r.postgres.awaitCycle()
-	})
-	r.ledger.Step("end", r.ledger.WakeQuiet)
-	r.run(`agent access list | grep -E '^tool +\* +\*'`)
-}
-
-// foundRoutine returns a fleet without applications.
-func foundRoutine(t *testing.T, version string) *routine {
 	r := &routine{t: t, owner: newOwner(t), version: version, ledger: workload.NewLedger(t)}
 	f := New(t, 5, packaged(t, withPackagesOf(t, newest, patroniRecipe)))
 	r.all = f.Boards()
@@ -117,15 +93,6 @@ func foundRoutine(t *testing.T, version string) *routine {
 	t.Cleanup(func() { showPrograms(t, r.all) })
 	foundOn(t, f, fmt.Sprintf("rollout: {healthy_for: 1s}\netcd: {quota: %dMiB}\n%s", routineQuota>>20, r.owner.keys),
 		r.version)
-	return r
-}
-
-func newRoutine(t *testing.T) *routine {
-	version := firstVersion
-	if *routineReleased {
-		version = releasedVersion
-	}
-	r := foundRoutine(t, version)
 	for _, b := range r.all {
 		must(t, b, "sh", "-c", workload.IssueScript)
 	}

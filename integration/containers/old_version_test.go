@@ -9,10 +9,10 @@ import (
 	"muster/internal/testtier"
 )
 
-// TestTooOld_RefusedAndUpgradedBothWays follows the message with which the package refuses to replace a running 0.4.0.
+// TestTooOld_RefusedAndUpgradedBothWays follows the message with which the package refuses to replace a running 0.5.0.
 func TestTooOld_RefusedAndUpgradedBothWays(t *testing.T) {
 	testtier.Long(t)
-	bothWays := []string{"Upgrade all boards to 0.5.0 first", `run "systemctl stop muster" on all boards`}
+	bothWays := []string{"Upgrade all boards to " + oldestVersion + " first", `run "systemctl stop muster" on all boards`}
 	aptInstall := []string{"install", "--yes", onBoard(firstVersion)}
 	oldFleet := func(t *testing.T, standbys int) []*Board {
 		all := gatedFleet(t, standbys, "rollout: {healthy_for: 1s}", refusedVersion, oldestVersion, firstVersion).Boards()
@@ -31,7 +31,7 @@ func TestTooOld_RefusedAndUpgradedBothWays(t *testing.T) {
 		}
 	}
 
-	t.Run("through 0.5.0", func(t *testing.T) {
+	t.Run("through the oldest release that may run", func(t *testing.T) {
 		all := oldFleet(t, 0)
 		startUpgrade(t, all[0], firstVersion, refusedVersion).mustEnd(1, bothWays...)
 		awaitUpgraded(t, refusedVersion, all...)

@@ -166,9 +166,11 @@ const (
 
 	// These are built from the history.
 	releasedVersion = testbuild.LastVersion
-	oldestVersion   = testbuild.OldestVersion
-	refusedVersion  = "0.4.0" // the package does not replace it while it runs
+	refusedVersion  = testbuild.RefusedVersion // the package does not replace it while it runs
 )
+
+// oldestVersion is a variable, because it may equal releasedVersion, and constant keys of a map must differ.
+var oldestVersion = testbuild.OldestVersion
 
 // withBug is a script for repack: a unit stands in for a bug. Once the shell condition holds, the agent dies, and this
 // version never starts again on that board.
@@ -220,7 +222,7 @@ var furtherScripts = map[string]string{
 	cueBugVersion:   withBug(`test -e /run/cue`),
 	releasedVersion: fromHistory(testbuild.LastRelease),
 	oldestVersion:   fromHistory(testbuild.OldestRelease),
-	refusedVersion:  fromHistory("e424eb2"),
+	refusedVersion:  fromHistory(testbuild.RefusedRelease),
 }
 
 // sh runs a shell script on the host.

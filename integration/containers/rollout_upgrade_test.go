@@ -374,7 +374,7 @@ func TestRolloutUpgradeRefuses(t *testing.T) {
 		{foreignVersion, firstVersion, "not a Muster package"},
 		{otherVersion, firstVersion, "is built for s390x", "use muster_"},
 		{skipsVersion, firstVersion, "cannot skip a minor version"},
-		{tooOldVersion, firstVersion, "older than 0.5.0", "use a package of 0.5.0 or later"},
+		{tooOldVersion, firstVersion, "older than 0.6.0", "use a package of 0.6.0 or later"},
 		{hugeVersion, firstVersion, "not enough disk space", "apt clean"},
 		{secondVersion, "damaged", "damaged.deb is damaged"},
 		{secondVersion, secondVersion, "rollback package is version 1.1", "--from muster_1.0_"},

@@ -8,8 +8,8 @@ import (
 	"muster/internal/testtier"
 )
 
-// TestInstallOverSSH_Mishaps gives the boards the package of 0.5.0. The laptop cannot reach their gossip
-// port, so all that it learns about the fleet comes through ssh.
+// TestInstallOverSSH_Mishaps gives the boards the package of the oldest release that may run. The laptop cannot reach
+// their gossip port, so all that it learns about the fleet comes through ssh.
 func TestInstallOverSSH_Mishaps(t *testing.T) {
 	testtier.Extended(t)
 	t.Parallel()
@@ -87,7 +87,6 @@ func TestInstallOverSSH_Mishaps(t *testing.T) {
 	must(t, standby, "mv", "/var/lib/muster", placeProfile, "/root")
 	o.fails(5, other, "Muster "+oldestVersion+" is already installed", "apt remove muster")
 	must(t, standby, "sh", "-c", "apt remove muster --yes")
-	o.fails(5, other+" --package old.deb", "too old to set up postgresql")
 	mustContain(t, o.types(other), "The board has its role in cluster other", "The setup of postgresql continues")
 	must(t, standby, "grep", "-x", "postgresql", "/etc/muster-application")
 	awaitShell(t, standby, "systemctl show --property=ActiveState --value muster-setup | grep ^activ")

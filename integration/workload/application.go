@@ -77,8 +77,11 @@ func (h Host) env(t testing.TB, certificate string) string {
 // lease's holder that logs in with a password.
 func (l *Ledger) Application(h Host) {
 	l.t.Helper()
-	l.WithCertificate(h, "app")
-	prefix := "app/" + h.Name + "/"
+	prefix, client := "app/"+h.Name+"/", h.Client(l.t, h.env(l.t, "app"))
+	l.Follow(keyFeed(client, prefix+"busy", false))
+	l.Follow(keyFeed(client, prefix+"quiet", true))
+	lock := &lockHolder{ledger: l, client: client, key: prefix + "lock"}
+	l.Repeat(Caller{Name: lock.key, Pause: holdPause, Call: lock.hold})
 	env := h.env(l.t, "login-"+h.Name)
 	user, noUser := Named(env, "USER")
 	password, noPassword := Named(env, "PASSWORD")
@@ -87,17 +90,6 @@ func (l *Ledger) Application(h Host) {
 	}
 	login := &loginHolder{ledger: l, client: h.Client(l.t, env), key: prefix + "login", user: user, password: password}
 	l.Repeat(Caller{Name: login.key, Pause: holdPause, Call: login.hold})
-}
-
-// WithCertificate starts those clients of Application that need no password. Their keys begin with the certificate's
-// name.
-func (l *Ledger) WithCertificate(h Host, name string) {
-	l.t.Helper()
-	prefix, client := name+"/"+h.Name+"/", h.Client(l.t, h.env(l.t, name))
-	l.Follow(keyFeed(client, prefix+"busy", false))
-	l.Follow(keyFeed(client, prefix+"quiet", true))
-	lock := &lockHolder{ledger: l, client: client, key: prefix + "lock"}
-	l.Repeat(Caller{Name: lock.key, Pause: holdPause, Call: lock.hold})
 }
 
 func keyFeed(client *clientv3.Client, key string, quiet bool) Feed {

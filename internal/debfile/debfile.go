@@ -42,7 +42,6 @@ type Package struct {
 	Version       string
 	Architecture  string
 	Etcd          string // the field Etcd-Version, such as 3.7.3; "" if it is missing
-	Applications  string // the field Muster-Applications: those that the package can set up, separated by spaces
 	InstalledSize int64  // in bytes
 	Size          int64  // of the file
 }
@@ -167,7 +166,7 @@ func readControl(archive io.Reader) (Package, error) {
 		return Package{}, err
 	}
 	p := Package{Name: fields.Get("Package"), Version: fields.Get("Version"), Architecture: fields.Get("Architecture"),
-		Etcd: fields.Get("Etcd-Version"), Applications: fields.Get("Muster-Applications")}
+		Etcd: fields.Get("Etcd-Version")}
 	if _, err := version.Parse(p.Version); err != nil {
 		return Package{}, fmt.Errorf("invalid version %q: %w", p.Version, err)
 	}

@@ -62,7 +62,7 @@ func TestOpen(t *testing.T) {
 	}{
 		"a web page":         {[]byte("<html>404</html>"), ErrNoPackage},
 		"another package":    {with("muster", "etcd"), ErrForeign},
-		"an old version":     {with("1.2.3", "0.4.0"), ErrTooOld},
+		"an old version":     {with("1.2.3", "0.5.0"), ErrTooOld},
 		"no etcd":            {with("Etcd-Version: 3.7.3\n", ""), ErrDamaged},
 		"etcd 4":             {with("3.7.3", "4.0.0"), ErrDamaged},
 		"a path as version":  {with("1.2.3", "1/../../x"), ErrDamaged},

@@ -16,9 +16,8 @@ var (
 	AccessPending = warning(Kind{ID: "access/pending", Grade: Weak, Scope: OfCluster,
 		Brief:   "access control is off",
 		Meaning: "etcd's access control has been off for a minute, although you have not turned it off",
-		Remedy: "check with `agent status` that every member is online and upgraded, which data of 0.5.0 waits " +
-			"for\n[if] if every application's role covers its keys, you can turn access control on now with `agent " +
-			"access on`"})
+		Remedy: "check with `agent status` that every member is online, and that no switch to TLS is under way\n" +
+			"[if] if every application's role covers its keys, you can turn access control on now with `agent access on`"})
 
 	Roles = check(Kind{ID: "roles", Grade: Weak,
 		Meaning: "applications that have the etcd role root, and certificates whose etcd user is missing"})

@@ -82,7 +82,7 @@ var (
 	InstallSameVersion = cause("version/older", "upgrade this board to the version of Muster that the newer boards run")
 	VersionTooOld      = warning(Kind{ID: "version/too-old", Grade: Weak, Common: true,
 		Brief:   "a board's version of Muster is too old for this fleet",
-		Meaning: "a board runs a version of Muster before 0.5.0, so it cannot become a voter, and no rollout can start",
+		Meaning: "a board runs a version of Muster before 0.6.0, so it cannot become a voter, and no rollout can start",
 		Remedy:  UpgradeStopped.Advice})
 	UpgradeStopped = cause("version/upgrade-stopped", "[there] on one such board at a time, stop the agent with "+
 		"`systemctl stop muster`\n[there] install the package that the other boards run with `apt install ./FILE.deb`. "+

@@ -22,10 +22,6 @@ type problemJSON struct {
 	Remedy string `json:"remedy,omitempty"`
 	Keys   string `json:"keys,omitempty"`
 	Steps  Steps  `json:"steps"`
-
-	// Dumps that were saved up to 0.5.0 have ID and Brief under these keys.
-	Name string `json:",omitempty"`
-	What string `json:",omitempty"`
 }
 
 // MarshalJSON implements [json.Marshaler].
@@ -39,7 +35,7 @@ func (p Problem) MarshalJSON() ([]byte, error) {
 func (p *Problem) UnmarshalJSON(data []byte) error {
 	var j problemJSON
 	err := json.Unmarshal(data, &j)
-	*p = Problem{ID: cmp.Or(j.ID, j.Name), Grade: j.Grade, Scope: j.Scope, Brief: cmp.Or(j.Brief, j.What), Board: j.Board,
+	*p = Problem{ID: j.ID, Grade: j.Grade, Scope: j.Scope, Brief: j.Brief, Board: j.Board,
 		Fault: cmp.Or(j.Fault, j.Text), Keys: j.Keys, Remedy: Advice{j.Remedy, j.Cause, j.Steps}.Remedy()}
 	return err
 }

@@ -20,11 +20,9 @@ func TestProblemInJSON(t *testing.T) {
 		want Problem
 	}{
 		"a status": {sent, whole},
-		"a dump of 0.5.0": {`{"Name":"fan","What":"slow","Text":"-","Grade":"weak","Scope":"board","Board":"b","Cause":"dust",` +
-			`"Fault":"it is slow; it hums","Remedy":"-","Keys":"k","Steps":` + steps + `}`, whole},
-		"a dump without steps": {`{"Name":"fan","Fault":"slow","Remedy":"clean it"}`,
+		"without steps": {`{"id":"fan","fault":"slow","remedy":"clean it"}`,
 			Problem{ID: "fan", Fault: "slow", Remedy: Note("clean it")}},
-		"a dump with only a text": {`{"Name":"fan","Text":"slow; clean it"}`, Problem{ID: "fan", Fault: "slow; clean it"}},
+		"with only a text": {`{"id":"fan","text":"slow; clean it"}`, Problem{ID: "fan", Fault: "slow; clean it"}},
 	} {
 		var got Problem
 		if err := json.Unmarshal([]byte(c.text), &got); err != nil || !reflect.DeepEqual(got, c.want) {

@@ -7,7 +7,7 @@ var (
 	LogsOffline = cause("remote/logs-offline", "run `agent doctor` to find out why, and repeat the command when the board "+
 		"is back\n[if there console] if the board is on but its agent does not start, run `agent logs --previous` on that board")
 	RemoteTooOld = cause("remote/too-old", "use --board to choose a board that has been upgraded\n"+
-		"[if] if all boards run that version, upgrade them to 0.5.0 with the program of that release (see "+
+		"[if] if all boards run that version, upgrade them to 0.6.0 with the program of that release (see "+
 		"docs/operate/upgrading.md)")
 	RemoteStandIn = cause("remote/stand-in", "switch that board on, choose another one with --board, or leave --board out")
 	RemoteLost    = cause("remote/lost", "the board may have received the request, so check `agent status` before "+

@@ -61,10 +61,6 @@ var (
 	CardHasOtherApplication = cause("card/other-application",
 		"[if] if the board has not booted with that file yet, delete it, and run the command again\n"+
 			reflashForApplication)
-	PackageLacksSetup = cause("card/package-lacks-setup",
-		"[if] if the fleet runs that version, upgrade it first with `agent upgrade FILE.deb --all`, and run this "+
-			"command again\n"+
-			"[or if] for a new fleet, name a newer package with --package")
 	CardHasBadCmdline = cause("card/cmdline", "correct that file, or flash the card again")
 	CardIsReadOnly    = cause("card/read-only",
 		"check the lock switch on the card or its adapter, and mount the partition as your own user with write access")

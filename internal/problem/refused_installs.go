@@ -21,7 +21,7 @@ var (
 		"leave this host out\n"+
 			"[or if] to add it without an application, leave out --application, and delete {FILE} if it exists")
 	HostLacksSetup = cause("install/lacks-setup",
-		"[mention] upgrade the fleet with `agent upgrade FILE.deb --all`, and run this command again\n"+
+		"upgrade the fleet in one of the two ways in docs/operate/upgrading.md, and run this command again\n"+
 			"[or if] to go on without an application, leave out --application, and delete {FILE} if it exists")
 
 	HostHasPort    = cause("install/port", "write it as ssh://{HOST}, or set the port in your ssh configuration")

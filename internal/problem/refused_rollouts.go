@@ -5,7 +5,7 @@ var (
 	PackageDamaged = cause("package/damaged", "copy or download the file again")
 	PackageForeign = cause("package/foreign", "specify a Muster package, named muster_VERSION_ARCH.deb, as built by "+
 		"`make deb`")
-	PackageTooOld = cause("package/too-old", "use a package of 0.5.0 or later\n"+
+	PackageTooOld = cause("package/too-old", "use a package of 0.6.0 or later\n"+
 		"[if] if boards still run an older version, see docs/operate/upgrading.md for the two ways to upgrade them")
 	UpgradeArchitecture = cause("upgrade/architecture", "use muster_{VERSION}_{ARCH}.deb instead")
 	UpgradeSkips        = cause("upgrade/skips", "upgrade all boards to a version with etcd 3.{MINOR} first")

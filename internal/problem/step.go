@@ -157,10 +157,6 @@ func (s Steps) MarshalJSON() ([]byte, error) { return json.Marshal(append([]Step
 
 // UnmarshalJSON implements [json.Unmarshaler]. It sets the fields that the steps in old stored events lack.
 func (s *Steps) UnmarshalJSON(data []byte) error {
-	if text := ""; json.Unmarshal(data, &text) == nil { // in dumps that were saved up to 0.5.0
-		*s = Note(text).Steps
-		return nil
-	}
 	var all []Step
 	err := json.Unmarshal(data, &all)
 	*s = nil

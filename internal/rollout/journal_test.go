@@ -179,10 +179,10 @@ func TestACompletedRevisionAlwaysWins(t *testing.T) {
 				got.OriginalID() != open.Newest().ID || !merged.Equal(returning.Merge(fleet)) {
 				t.Errorf("%s: %+v", name, merged)
 			}
-			// Version 0.5.0 keeps the higher ID, and then the higher state. No board upgrades until all agree.
+			// 0.6.0 marks the winner so that it sorts last. No board upgrades until all agree on its ID.
 			for _, e := range []Edition{fleet.Newest(), returning.Newest()} {
 				if got := merged.Newest(); e.ID > got.ID || e.ID == got.ID && e.State > got.State {
-					t.Errorf("%s: a board with 0.5.0 would keep %+v instead of %+v", name, e, got)
+					t.Errorf("%s: %+v sorts after the winner %+v", name, e, got)
 				}
 			}
 			r := Record{Journal: merged, Applied: Overlay{Edition: fleet.Newest(), Base: "the file at that time"}}

@@ -81,7 +81,7 @@ func TestDutiesAndObjections(t *testing.T) {
 		"newer by hand":        {up, on("2.0", arch, 4), "nothing", ""},
 		"other architecture":   {up, on("1.9", "s390x", 0), "unable", "architecture s390x"},
 		"no way back":          {up, on("1.8", arch, 0), "unable", "running version 1.8"},
-		"too old":              {up, on("0.4.0", arch, 0), "unable", "older than 0.5.0"},
+		"too old":              {up, on("0.5.0", arch, 0), "unable", "older than 0.6.0"},
 		"the owner's way down": {down, on("1.10", arch, 4), "1.10 to 1.9", ""},
 		"fresh card":           {down, on("1.10", arch, 0), "nothing", "signed downgrade only after"},
 		"reboot":               {signedtest.Reboot(5), on("1.9", "s390x", 4), "reboot", ""},

@@ -16,9 +16,14 @@ const (
 	LastVersion = "0.6.0"
 
 	// OldestRelease is the commit of the oldest release that may run in one fleet with today's agent, and OldestVersion
-	// its number. Tests of what only that release does name it, so that they keep their meaning after a new release.
-	OldestRelease = "920c247"
-	OldestVersion = "0.5.0"
+	// its number. Tests of mixed fleets name it, so that they still cover it after a new release.
+	OldestRelease = "4e58479"
+	OldestVersion = "0.6.0"
+
+	// RefusedRelease is the commit of the release before OldestRelease, and RefusedVersion its number. Today's agent
+	// opens its data, but replaces it only while it is stopped.
+	RefusedRelease = "920c247"
+	RefusedVersion = "0.5.0"
 
 	// BeforeEnv names the commit from which fleets are upgraded, if that is not LastRelease.
 	BeforeEnv = "MUSTER_BEFORE"

@@ -9,7 +9,6 @@ import (
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/proxy"
 	"muster/integration/scenarios/internal/terminal"
-	"muster/internal/testbuild"
 	"muster/internal/testtier"
 )
 
@@ -170,21 +169,4 @@ func TestProxy_Rotation(t *testing.T) {
 	h.AwaitLog("a secret rotation has invalidated the certificate")
 	f.Export(b, h.Board)
 	h.Puts()
-}
-
-// The board keeps running 0.5.0, which also wrote the directory.
-func TestProxy_OlderBoard(t *testing.T) {
-	testtier.Long(t)
-	before := testbuild.Oldest(t)
-	f, upgrade := fleet.NewFrom(t, before, 2)
-	b, h := f.Board(1), &proxy.Host{Board: f.Board(2), Fleet: f}
-	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, b)
-	f.Must(b, "agent", "cert", "issue", "web", "--role", ":rw", "--out", "/run/web")
-	h.WriteFile("/tmp/web.tar", []byte(f.Must(b, "tar", "-cC", "/run", "web")), 0o600)
-	f.Must(h.Board, "tar", "-xf", "/tmp/web.tar", "-C", "/tmp")
-	upgrade()
-	h.StartProxy()
-	still := h.Hold()
-	b.SetAddress(fleet.Prefix("10.77.3.1/16"))
-	still("the board moved")
 }

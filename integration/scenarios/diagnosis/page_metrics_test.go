@@ -10,7 +10,6 @@ import (
 	"muster/internal/testtier"
 )
 
-// TestPage_MetricsPassPromtool, and the series that 0.5.0 had for the disk are still there.
 func TestPage_MetricsPassPromtool(t *testing.T) {
 	testtier.Long(t)
 	boards.Require(t, map[string]string{"promtool": "prometheus", "busybox": "busybox"})
@@ -18,8 +17,7 @@ func TestPage_MetricsPassPromtool(t *testing.T) {
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	var metrics string
 	f.Eventually("the board has measured its disk", fleet.PageShows(f.Board(1), "metrics", &metrics, "\nmuster_quorum 1",
-		"\nmuster_disk_sync_p50_seconds ", "\nmuster_disk_sync_p99_seconds ",
-		"\nmuster_disk_sync_seconds{quantile=\"0.5\"} ", "\nmuster_disk_sync_seconds{quantile=\"0.99\"} "))
+		"\nmuster_disk_sync_p50_seconds ", "\nmuster_disk_sync_p99_seconds "))
 	check := exec.CommandContext(t.Context(), "promtool", "check", "metrics")
 	check.Stdin = strings.NewReader(strings.TrimSpace(metrics) + "\n")
 	if out, err := check.CombinedOutput(); err != nil {

@@ -9,7 +9,6 @@ import (
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/diagnosis"
-	"muster/internal/testbuild"
 	"muster/internal/testtier"
 )
 
@@ -48,23 +47,6 @@ func TestFirewall_BoardsMeetWithoutSeeds(t *testing.T) {
 	}
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, Seeds: []string{}})
 	f.Eventually("a write", f.Accepts(f.Board(3), "greeting", "hello"))
-}
-
-// TestFirewall_OlderReleaseIsFound lets a board of the oldest release and a new one meet behind stateless firewalls.
-func TestFirewall_OlderReleaseIsFound(t *testing.T) {
-	testtier.Long(t)
-	before := testbuild.Oldest(t)
-	t.Parallel()
-	f, upgrade := fleet.NewFrom(t, before, 2)
-	for _, b := range f.Boards() {
-		b.Firewall(append(documentedPorts(t), stateless)...)
-	}
-	profile := f.NewProfile("--boards", "2")
-	f.Join(profile, f.Board(1))
-	f.Await("the older one runs", f.Pick(1), outside.InState("found/waiting"))
-	upgrade()
-	f.Join(profile, f.Board(2))
-	f.Await("they have met", f.Boards(), outside.Whole(1, 1))
 }
 
 // TestNAT_RoutedBoardVotes has a founder whose connections, in both directions, arrive from a router's address.

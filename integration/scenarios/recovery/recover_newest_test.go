@@ -10,7 +10,6 @@ import (
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/diagnosis"
 	"muster/integration/scenarios/internal/terminal"
-	"muster/internal/testbuild"
 	"muster/internal/testtier"
 )
 
@@ -138,19 +137,4 @@ func TestRecover_ByItselfFromTheNewestSnapshot(t *testing.T) {
 	if keys := strings.Fields(f.Etcdctl(l.survivor, "get", "--prefix", "--keys-only", "key/")); len(keys) != 50 {
 		t.Errorf("%d of 50 keys are left", len(keys))
 	}
-}
-
-// A board with 0.5.0 shows only the revision of its snapshot, and cannot recover from it beside a survivor.
-func TestRecover_TheNewestSnapshotOnTheOldestRelease(t *testing.T) {
-	testtier.Long(t)
-	f, upgrade := fleet.NewFrom(t, testbuild.Oldest(t), 4)
-	l := newLagging(f, fleet.Profile{})
-	upgrade()
-	l.loseVoters()
-	said := l.await(l.survivor, l.recover("--yes"), 5, "a snapshot on "+l.standby.Hostname, "upgrade")
-	t.Log(said)
-	f.StopAgent(l.standby)
-	f.Start(l.standby)
-	l.await(l.survivor, l.recover("--yes"), 0, l.newest)
-	l.mustHaveKeys(50)
 }

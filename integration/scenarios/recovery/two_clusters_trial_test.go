@@ -3,7 +3,6 @@ package recovery
 import (
 	"context"
 	"errors"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
-	"muster/internal/testbuild"
 	"muster/internal/testtier"
 )
 
@@ -90,37 +88,6 @@ func TestTwoClusters_ATrialIsMetAtBoot(t *testing.T) {
 	r.mustHoldAgain()
 	r.Must(r.spare, "agent", "yield", "--yes")
 	r.Await("the spare stands by", r.Boards(), outside.Settled(3, 3), outside.OneCluster(r.cluster))
-}
-
-// TestTwoClusters_ATrialAndAStandbyFromTheVersionBefore: the older standby follows the trial, and hands its plan on
-// without the keys that it does not know. The voters hear that copy first.
-func TestTwoClusters_ATrialAndAStandbyFromTheVersionBefore(t *testing.T) {
-	testtier.Long(t)
-	before := testbuild.Oldest(t)
-	program, err := os.ReadFile(before)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := tryBackup(t, 4, 0, nobodyGone)
-	old := r.Standbys[0]
-	boards.Vanish(r.real...)
-	r.Heal()
-	old.Plug()
-	old.PowerOn()
-	old.WriteFile("/tmp/old/agent", program, 0o755)
-	old.StartCommand("/tmp/old/agent", "join", "--profile", fleet.ProfilePath, "--foreground")
-	r.Await("the older standby has met the trial", r.Pick(old.Index), outside.SeesAlive(2))
-	r.Eventually("it has taken a side", func(ctx context.Context) error {
-		views, err := fleet.Views(ctx, r.Pick(old.Index))
-		if err != nil || outside.HoldsIn("two-clusters")(views) == nil {
-			return err
-		}
-		return outside.InCluster(r.Members(r.spare).Cluster())(views)
-	})
-	bootBeside(r.Fleet, r.cluster, r.Voters[:2]...)
-	r.Return(r.Voters[2])
-	r.real = r.Voters
-	r.mustHoldAgain()
 }
 
 // TestTwoClusters_TheHoldOutlivesAPowerCut: the recovery has named the voters as gone, so only the hold protects them.

@@ -5,30 +5,23 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
-	"muster/integration/scenarios/internal/diagnosis"
 	"muster/integration/workload"
 	"muster/internal/testbuild"
 	"muster/internal/testtier"
 )
 
-// A fleet of 0.5.0 is upgraded and rolled back board by board, while applications with and without a role write.
+// A fleet of 0.5.0 is upgraded while all its boards are stopped. In that release, a certificate without a role had all keys.
 func TestUpgrade_TurnsAccessControlOn(t *testing.T) {
 	testtier.Long(t)
-	f, upgrade, rollBack := fleet.NewBetween(t, testbuild.Oldest(t), 4)
-	f.Join(f.NewProfile("--cluster", "lab", "--boards", "4"), f.Boards()...)
-	c := f.AwaitRoles("founded by 0.5.0", f.Boards(), outside.Settled(3, 1))
-	b := c.Standbys[0]
-	restart := func(on ...*boards.Board) {
-		for _, each := range on {
-			f.Must(each, "agent", "service", "restart")
-			f.Await("one more has changed", f.Boards(), outside.Settled(3, 1))
-		}
-	}
+	f, upgrade := fleet.NewFrom(t, testbuild.Release(t, "920c247", "0.5.0"), 3)
+	f.Join(f.NewProfile("--cluster", "lab", "--boards", "3"), f.Boards()...)
+	c := f.AwaitRoles("founded by 0.5.0", f.Boards(), outside.Settled(3, 0))
+	b, late := c.Leader, c.Followers[0]
+	living := fleet.Without(f.Boards(), late)
 	writer := func(name string, flags ...string) func(context.Context, string) error {
 		dir := "/tmp/" + name + "/"
 		f.Must(b, "agent", append([]string{"cert", "issue", name, "--out", dir}, flags...)...)
@@ -53,54 +46,27 @@ func TestUpgrade_TurnsAccessControlOn(t *testing.T) {
 		})
 	}
 	web, tool := writer("web", "--role", "app/:rw"), writer("tool")
-	ledger := workload.NewLedger(t)
-	ledger.Repeat(workload.Caller{Name: "web", Store: "etcd", Pause: workload.WritePause,
-		Call: func(ctx context.Context) error { return web(ctx, "app/k") }})
-	ledger.Repeat(workload.Caller{Name: "tool", Store: "etcd", Pause: workload.WritePause,
-		Call: func(ctx context.Context) error { return tool(ctx, "other") }})
+	mayWrite := func(who string, put func(context.Context, string) error, key string) {
+		t.Helper()
+		f.Eventually(who+" writes "+key, func(ctx context.Context) error { return put(ctx, key) })
+	}
+	mayWrite("web", web, "other") // access control is off
 
-	var metrics func(context.Context, string) error
-	ledger.Step("upgrade", func() {
-		upgrade()
-		restart(b, c.Leader, c.Followers[0])
-		f.MoveLeader(c.Leader, f.Boards()...)
-		metrics = writer("metrics")
-		f.Must(b, "agent", "cert", "issue", "tool", "--out", "/tmp/tool") // a renewal
-		f.AwaitAnswer(b, "access list", 0, "turns on once all members have been upgraded")
-		restart(c.Followers[1])
-		f.AwaitAnswer(b, "access list", 0, "Access control is on", "tool * *")
-	})
-	mustBeDenied("web", web)
-	mustBeDenied("metrics", metrics)
-
-	ledger.Step("rollback", func() {
-		rollBack()
-		restart(f.Boards()...)
-	})
-	f.AwaitAnswer(b, "access list", 0, "Access control is on")
-	mustBeDenied("web", web)
-}
-
-// A voter of 0.5.0 dies before the upgrade, so the migration waits for it.
-func TestUpgrade_WarnsWhileAccessControlIsPending(t *testing.T) {
-	testtier.Long(t)
-	f, upgrade, _ := fleet.NewBetween(t, testbuild.Oldest(t), 3)
-	f.Join(f.NewProfile("--cluster", "lab", "--boards", "3"), f.Boards()...)
-	c := f.AwaitRoles("founded by 0.5.0", f.Boards(), outside.Settled(3, 0))
-	b, living := c.Leader, fleet.Without(f.Boards(), c.Followers[0])
-	f.Must(b, "agent", "cert", "issue", "tool", "--out", "/tmp/tool")
-	c.Followers[0].PowerCut()
-	upgrade()
-	for _, each := range living {
+	for _, each := range f.Boards() {
 		f.StopAgent(each)
+	}
+	upgrade()
+	// The migration does not wait for the last voter.
+	for _, each := range living {
 		f.Start(each)
 	}
-	f.AwaitAnswer(b, "access list", 0, "turns on once all members have been upgraded")
-	f.Throughout("a short delay is no fault", 20*time.Second, f.Pick(b.Index), diagnosis.Lacks("access/pending"))
-	f.Await("both warn", living, outside.Reports("access/pending"), outside.Advises("agent access on"))
-	f.Must(b, "agent", "access", "on")
 	f.AwaitAnswer(b, "access list", 0, "Access control is on", "tool * *")
-	f.Await("the warning ends", living, diagnosis.Lacks("access/pending"))
+	f.Start(late)
+	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
+	mayWrite("tool", tool, "other")
+	mayWrite("web", web, "app/k")
+	mustBeDenied("web", web)
+	mustBeDenied("a new application without a role", writer("metrics"))
 }
 
 // 0.6.0 did not record its migration, and ignored `etcdctl auth enable`. Its boards still run beside the upgraded one.

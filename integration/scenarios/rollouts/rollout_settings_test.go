@@ -84,8 +84,8 @@ func TestRollout_JoinWithoutAQuorum(t *testing.T) {
 	r.AwaitValue("max_txn_ops", "500", r.Boards()...)
 }
 
-// TestRollout_SettingsFromTheVersionBefore: a leader of 0.5.0 seats a re-flashed card, and agents of 0.5.0 run an
-// edition that has keys of this version.
+// TestRollout_SettingsFromTheVersionBefore: a leader of the oldest release makes a re-flashed board a voter, and agents
+// of that release run a settings revision that this version has written.
 func TestRollout_SettingsFromTheVersionBefore(t *testing.T) {
 	testtier.Long(t)
 	before := testbuild.Oldest(t)

@@ -19,16 +19,9 @@ import (
 )
 
 // Deb returns the smallest file that passes for a package.
-func Deb(name, version, arch string) []byte { return deb(name, version, arch, "") }
-
-// DebWithSetups returns a package of Muster that claims to set up the applications.
-func DebWithSetups(version, arch string) []byte {
-	return deb("muster", version, arch, "Muster-Applications: k3s postgresql\n")
-}
-
-func deb(name, version, arch, fields string) []byte {
-	control := fmt.Sprintf("Package: %s\nVersion: %s\nArchitecture: %s\nInstalled-Size: 1\nEtcd-Version: 3.7.3\n%s",
-		name, version, arch, fields)
+func Deb(name, version, arch string) []byte {
+	control := fmt.Sprintf("Package: %s\nVersion: %s\nArchitecture: %s\nInstalled-Size: 1\nEtcd-Version: 3.7.3\n", name,
+		version, arch)
 	var zipped bytes.Buffer
 	z := gzip.NewWriter(&zipped)
 	w := tar.NewWriter(z)

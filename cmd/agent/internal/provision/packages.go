@@ -16,7 +16,6 @@ import (
 	"muster/cmd/agent/internal/rollouts/kept"
 	"muster/cmd/agent/internal/sudo"
 	"muster/internal/debfile"
-	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/signed"
 )
@@ -36,20 +35,6 @@ func DescribePackage(file string) (Package, error) {
 		return Package{}, exit.Usage("give the path of one of Muster's .deb packages", "%w", err)
 	}
 	return Package{p, file}, nil
-}
-
-// CheckPackageSetsUp refuses a package that lacks the setup of the application, as those up to 0.5.0 do. Every package
-// suits the application "".
-func CheckPackageSetsUp(p Package, application string) error {
-	if application == "" {
-		return nil
-	}
-	deb, err := debfile.Open(p.File)
-	if err != nil || slices.Contains(strings.Fields(deb.Applications), application) {
-		return err
-	}
-	return exit.Refuse(fmt.Sprintf("the package of Muster %s is too old to set up %s", p.Version, application),
-		problem.PackageLacksSetup.Remedy())
 }
 
 // KeptPackages returns the store of a cluster's packages, or "" for a user without a home.

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"muster/cmd/agent/internal/cli"
-	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/rollouts/kept"
 	"muster/internal/signed"
 	"muster/internal/signed/signedtest"
@@ -126,29 +125,5 @@ func TestTheFirstUpgradeFindsTheKeptPackage(t *testing.T) {
 	}
 	if file := store.Find("1.1", "arm64"); file == "" || store.All()[used.Package] != file {
 		t.Errorf("the store has %v, and an upgrade finds %q", store.All(), file)
-	}
-}
-
-func TestCheckPackageSetsUp(t *testing.T) {
-	old, current := signedtest.Deb("muster", "9.9", "arm64"), signedtest.DebWithSetups("0.7", "arm64")
-	for _, c := range []struct {
-		deb         []byte
-		application string
-		refused     bool
-	}{
-		{old, "", false},
-		{old, "postgresql", true},
-		{current, "postgresql", false},
-		{current, "k3s", false},
-		{current, "postgres", true},
-	} {
-		p, err := DescribePackage(writeFile(t, t.TempDir(), "muster.deb", c.deb))
-		if err != nil {
-			t.Fatal(err)
-		}
-		err = CheckPackageSetsUp(p, c.application)
-		if (err != nil) != c.refused || c.refused && exit.Of(err).Hint.Cause != "card/package-lacks-setup" {
-			t.Errorf("%q with version %s: %v", c.application, p.Version, err)
-		}
 	}
 }

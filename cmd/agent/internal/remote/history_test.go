@@ -33,7 +33,7 @@ func TestHistoryOnlyGrows(t *testing.T) {
 	}
 	cache := t.TempDir()
 	watch, revoke := open(Config{CacheDir: cache}), open(Config{CacheDir: cache})
-	watch.rememberHistory(directory(0, false, "a", "b")) // 0.5.0 does not report the generation
+	watch.rememberHistory(directory(0, false, "a", "b")) // without a generation, the clusters are counted
 	if got := watch.History().Generation; got != 2 {
 		t.Errorf("generation %d after two clusters", got)
 	}

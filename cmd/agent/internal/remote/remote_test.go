@@ -127,7 +127,7 @@ func (l *lab) status(own string) control.Status {
 	defer l.mu.Unlock()
 	s := control.Status{Board: control.Board{Name: own, Version: l.versions[own]}}
 	if own == l.older {
-		s.Board.Version = "0.4.0"
+		s.Board.Version = "0.5.0"
 	}
 	for name, version := range l.versions {
 		s.Boards = append(s.Boards, control.BoardSeen{ID: "id-" + name, Name: name, Alive: true, Version: &version})

@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/ports"
 	"muster/cmd/agent/internal/provision"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/release"
 )
 
 // applicationPorts are those of PostgreSQL and Patroni, and of Kubernetes' API.
@@ -28,10 +28,7 @@ func (in *installer) planSetup(h *host) error {
 			problem.HostHasApplication.Remedy(record))
 	}
 	h.work.setUp = name
-	switch {
-	case h.work.installs():
-		return provision.CheckPackageSetsUp(h.work.install, name)
-	case !slices.Contains(strings.Fields(f.setups), name):
+	if !h.work.installs() && release.TooOld(f.version) {
 		return exit.Refuse(fmt.Sprintf("the host keeps Muster %s, which is too old to set up %s", f.version, name),
 			problem.HostLacksSetup.Remedy(record))
 	}

@@ -41,7 +41,6 @@ type facts struct {
 	runsEtcd       bool
 	noMemoryCgroup bool
 
-	setups      string // the applications that the installed package can set up, separated by spaces
 	application string // of Muster's setup; "": none is selected
 	setupBegun  bool   // that setup is running, or has finished
 	database    string // a path that shows PostgreSQL or Patroni; "": there is none
@@ -70,7 +69,6 @@ func parseFacts(said string) facts {
 		hasProfile:     has("secret"),
 		runsEtcd:       has("etcd"),
 		noMemoryCgroup: has("no-memory-cgroup"),
-		setups:         quote.Text(values["setups"]),
 		application:    quote.Text(values["application"]),
 		setupBegun:     has("setup-begun"),
 		database:       quote.Text(values["database"]),

@@ -1,5 +1,5 @@
 # The functions that "agent install" calls in root's shell on a host. They use only those commands of the agent that
-# 0.5.0 has, because a host gets the version that its fleet runs.
+# 0.6.0 has, because a host gets the version that its fleet runs.
 root=${MUSTER_TEST_ROOT:-}
 agent=$root/usr/bin/agent # with its path, because /usr/local/bin may hold another one
 profile=$root/etc/muster/profile.yaml
@@ -98,7 +98,6 @@ facts() {
 	flag active systemctl is-active muster.service
 	flag etcd runs_etcd
 	flag no-memory-cgroup lacks_memory_cgroup
-	echo "setups $(dpkg-query --show --showformat='${Muster-Applications}' muster)"
 	echo "application $(application)"
 	echo "database $(own_database)"
 	echo "k3s $(own_k3s)"

@@ -41,7 +41,7 @@ func TestProfileCheckReportsWhatCannotWork(t *testing.T) {
 	}
 }
 
-// An edition may go to boards that run 0.5.0, and is compared as text.
+// An edition may go to boards that run another version, and is compared as text.
 func TestProfileApplySendsCleanSpellings(t *testing.T) {
 	a := newTestApp(t)
 	a.Stdin = strings.NewReader("cluster: lab\nbackup: {every: 1 day}\ndiscovery:\n  mdns: no\n  seeds: B, a:2379\n---\n")

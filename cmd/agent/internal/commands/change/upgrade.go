@@ -39,9 +39,9 @@ upgrade fails on one board, the command exits with code 5 on the boards that are
 still waiting. An installation that has begun is finished or undone even if the
 power fails. If the agent is not running, a downgrade starts immediately,
 without the lock.`,
-		Example: `  agent upgrade muster_0.6.0_arm64.deb --all --from muster_0.5.0_arm64.deb
-  agent upgrade muster_0.6.0_arm64.deb --all
-  sudo agent upgrade muster_0.6.0_arm64.deb --yes`,
+		Example: `  agent upgrade muster_0.7.0_arm64.deb --all --from muster_0.6.0_arm64.deb
+  agent upgrade muster_0.7.0_arm64.deb --all
+  sudo agent upgrade muster_0.7.0_arm64.deb --yes`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if unit == (upgradeUnit{}) && (len(args) == 0 || len(args) > 1 && !fleet.all) {
 				return fmt.Errorf("takes one package file, got %d", len(args))

@@ -19,7 +19,7 @@ import (
 
 const (
 	offText     = "Access control is off. Every certificate of the fleet can read and write all keys."
-	pendingText = "Access control is off, and turns on once all members have been upgraded and use TLS."
+	pendingText = "Access control is off, and turns on once all members use TLS."
 )
 
 func (g *Group) accessCommand() *cobra.Command {

@@ -44,10 +44,10 @@ startup.
 
 Applications have credentials of their own, which the lost board has too. With
 Muster's PostgreSQL setup, the primary replaces its passwords within a minute,
-unless it still runs 0.5.0, and clients need the new service file. If you set up
-PostgreSQL by hand, change its passwords yourself. With k3s, Muster cannot lock
-the board out, so first follow "Security" in docs/recipes/k3s.md. The command
-says which of these applications it finds.
+and clients need the new service file. If you set up PostgreSQL by hand, change
+its passwords yourself. With k3s, Muster cannot lock the board out, so first
+follow "Security" in docs/recipes/k3s.md. The command says which of these
+applications it finds.
 
 Boards that are offline are locked out too. To bring one back, save the current
 profile with "agent profile show --join-only --out FILE", and run

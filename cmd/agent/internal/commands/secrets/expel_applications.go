@@ -97,8 +97,7 @@ func (a foundApplications) after(boards string, self bool, r wording.Reader) str
 	return text
 }
 
-const newPasswords = "the passwords of postgres, replicator and Patroni's API, and ends their sessions. A primary " +
-	"that still runs Muster 0.5.0 does not do that."
+const newPasswords = "the passwords of postgres, replicator and Patroni's API, and ends their sessions."
 
 // remainingAccess returns a line for each way in that the expulsion leaves open.
 func (a foundApplications) remainingAccess(boards string) string {

@@ -19,7 +19,7 @@ func TestExpelTellsWhatApplicationsStillAllow(t *testing.T) {
 	}{
 		"none": {never: []string{"PostgreSQL", "k3s"}},
 		"PostgreSQL's setup": {foundApplications{postgres: true},
-			[]string{"primary replaces the passwords", "new service file", "0.5.0"}, []string{"k3s", "yourself"}},
+			[]string{"primary replaces the passwords", "new service file"}, []string{"k3s", "yourself"}},
 		"the manual recipe": {foundApplications{manualPostgres: true},
 			[]string{"pi-12 can still log in"}, []string{locks, "primary replaces"}},
 		"k3s": {foundApplications{k3s: true}, []string{k3s, "docs/recipes/k3s.md"}, []string{locks, complete, "PostgreSQL"}},

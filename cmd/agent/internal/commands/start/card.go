@@ -135,9 +135,6 @@ func (g *Group) prepareCard(ctx context.Context, c card.Card, o cardOptions) err
 		return err
 	}
 	application := cmp.Or(o.application, recorded)
-	if err := provision.CheckPackageSetsUp(deb, application); err != nil {
-		return err
-	}
 	changes, err := c.Changes(card.Contents{Package: deb.Package, PackageFile: deb.File, Profile: plan.Profile,
 		ProfileText: plan.ProfileText(), Bootstrap: o.bootstrap && plan.MayBootstrap,
 		Application: application, Name: o.name, MayBeOutdated: fleet.Settings == nil && !plan.MayBootstrap})

@@ -30,7 +30,7 @@ func newCardDesk(t *testing.T) cardDesk {
 	d := cardDesk{t: t, home: t.TempDir()}
 	d.profile = filepath.Join(d.home, "lab.yaml")
 	d.deb = filepath.Join(d.home, "a.deb")
-	clitest.MustWrite(t, d.deb, signedtest.DebWithSetups("1.2.3", "arm64"))
+	clitest.MustWrite(t, d.deb, signedtest.Deb("muster", "1.2.3", "arm64"))
 
 	seed, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -121,17 +121,16 @@ func TestCard_RemembersTheApplication(t *testing.T) {
 	d.card(0, "Application: postgresql", later, "--check")
 }
 
-func TestCard_RefusesAnApplicationThatThePackageLacks(t *testing.T) {
+func TestCard_RefusesAPackageThatIsTooOld(t *testing.T) {
 	d := newCardDesk(t)
 	dir, old := d.blankCard(), filepath.Join(d.home, "old.deb")
 	clitest.MustWrite(t, old, signedtest.Deb("muster", "0.5.0", "arm64"))
 	before := d.filesOn(dir)
-	d.card(exit.Refused, "upgrade it first", dir, "--yes", "--package", old, "--application", "k3s")
+	d.card(exit.Refused, "0.6.0 or later", dir, "--yes", "--package", old, "--application", "k3s")
 	if !maps.Equal(d.filesOn(dir), before) {
 		t.Error("the card has changed")
 	}
 	d.card(0, "sets up k3s", dir, "--yes", "--package", d.deb, "--application", "k3s")
-	d.card(exit.Refused, "too old to set up k3s", d.blankCard(), "--yes", "--package", old)
 }
 
 func TestCard_ChangesNothing(t *testing.T) {

@@ -46,7 +46,7 @@ its version and settings, and is not restarted.`,
 		Example: `  agent install pi1 pi2 pi3
   agent install admin@10.0.0.14 --check   only check, and show what would be done
   agent install pi1 pi2 pi3 --application postgresql
-  agent install pi4 --package muster_0.5.0_arm64.deb`,
+  agent install pi4 --package muster_0.6.0_arm64.deb`,
 		Args: func(_ *cobra.Command, hosts []string) error { return sshinstall.CheckHosts(hosts) },
 		RunE: func(cmd *cobra.Command, hosts []string) error {
 			if o.Timeout <= 0 {

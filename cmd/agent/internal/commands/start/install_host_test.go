@@ -32,13 +32,12 @@ type fakeHost struct {
 const changeLog = `echo "${0##*/} $*" >>"$MUSTER_TEST_ROOT/changes"`
 
 var hostPrograms = files{
-	"bin/ssh":      "exec sh",
-	"bin/id":       `[ "$2" = _muster ] && echo 990 || echo 0`,
-	"bin/hostname": "echo 10.0.0.11",
-	"bin/sshd":     `cat "$MUSTER_TEST_ROOT/sshd.$(echo "$3" | grep -q addr=10 && echo lan || echo any)"`,
-	"bin/dpkg":     `[ "$1" = --print-architecture ] && echo arm64 || ` + changeLog,
-	"bin/dpkg-query": `case $2 in *Muster-Applications*) cat "$MUSTER_TEST_ROOT/setups" ;; ` +
-		`*) cat "$MUSTER_TEST_ROOT/package" ;; esac`,
+	"bin/ssh":        "exec sh",
+	"bin/id":         `[ "$2" = _muster ] && echo 990 || echo 0`,
+	"bin/hostname":   "echo 10.0.0.11",
+	"bin/sshd":       `cat "$MUSTER_TEST_ROOT/sshd.$(echo "$3" | grep -q addr=10 && echo lan || echo any)"`,
+	"bin/dpkg":       `[ "$1" = --print-architecture ] && echo arm64 || ` + changeLog,
+	"bin/dpkg-query": `cat "$MUSTER_TEST_ROOT/package"`,
 	"bin/systemctl": `case $* in --version) echo systemd 252 ;; show*) cat "$MUSTER_TEST_ROOT/setup-state" ;; ` +
 		`*is-active\ muster*) test -e "$MUSTER_TEST_ROOT/active" ;; *is-active*) false ;; *) ` + changeLog + ` ;; esac`,
 	"usr/bin/agent": `case $1 in status) cat "$MUSTER_TEST_ROOT/status" ;; join) ` + changeLog + ` ;; *) false ;; esac`,
@@ -55,7 +54,7 @@ func newFakeHost(t *testing.T, more ...files) fakeHost {
 	_, secret, _ := strings.Cut(string(made), "\nsecret:")
 	secret, _, _ = strings.Cut(secret, "\n")
 	clitest.MustWrite(t, h.profile, []byte("cluster: lab\nsecret:"+secret+"\ndiscovery: {mdns: false}\n"))
-	clitest.MustWrite(t, filepath.Join(h.home, "a.deb"), signedtest.DebWithSetups("1.2.3", "arm64"))
+	clitest.MustWrite(t, filepath.Join(h.home, "a.deb"), signedtest.Deb("muster", "1.2.3", "arm64"))
 	p, err := profiles.Load(h.profile)
 	if err != nil {
 		t.Fatal(err)
@@ -119,7 +118,7 @@ func listening(program, uid, table, port string) files {
 }
 
 var (
-	withMuster = files{"package": "installed 1.2.3", "setups": "k3s postgresql", "active": ""}
+	withMuster = files{"package": "installed 1.2.3", "active": ""}
 	asMember   = files{"etc/muster/profile.yaml": ""}
 )
 
@@ -204,8 +203,6 @@ func TestInstall_SetsUpAndRemembersTheApplication(t *testing.T) {
 		t.Errorf("the setup does not follow the join:\n%s", got)
 	}
 	h.install(exit.Done, "set up postgresql", "--check")
-	clitest.MustWrite(t, h.home+"/a.deb", signedtest.Deb("muster", "0.5.0", "arm64"))
-	h.install(exit.Refused, "too old to set up postgresql")
 }
 
 func TestInstall_ApplicationOnAMember(t *testing.T) {
@@ -224,10 +221,10 @@ func TestInstall_ApplicationOnAMember(t *testing.T) {
 		"interrupted":          {files{selected: "postgresql\n", patroni: ""}, exit.Done, starts},
 		"at work":              {files{selected: "postgresql\n", "setup-state": "activating\n"}, exit.Done, idle},
 		"finished":             {files{selected: "postgresql\n", done: "", patroni: ""}, exit.Done, idle},
-		"0.5.0 card":           {files{done: "", patroni: "", "setups": ""}, exit.Done, idle},
-		"0.5.0 card at work": {files{"run/muster-setup.sh": "save /etc/patroni/config.yml", "setups": "",
+		"0.5.0 card":           {files{done: "", patroni: ""}, exit.Done, idle},
+		"0.5.0 card at work": {files{"run/muster-setup.sh": "save /etc/patroni/config.yml",
 			"setup-state": "active\n"}, exit.Done, idle},
-		"Muster 0.5.0":        {files{"setups": ""}, exit.Refused, "too old to set up postgresql"},
+		"Muster 0.5.0":        {files{"package": "installed 0.5.0"}, exit.Refused, "too old to set up postgresql"},
 		"another application": {files{selected: "k3s\n"}, exit.Refused, "another application on the host (k3s)"},
 		"0.5.0 card with k3s": {files{done: "", k3s: ""}, exit.Refused, "another application on the host (k3s)"},
 		"own data":            {files{"var/lib/postgresql/15/main/PG_VERSION": ""}, exit.Refused, "15/main/PG_VERSION"},
