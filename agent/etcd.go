@@ -38,7 +38,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	case act.Plan == nil:
 		a.board.log.Info().Str("state", string(act.Row)).Str("member_id", c.WantMember).Str("peer_url", c.PeerURL).
 			Msg("starting etcd with its existing data")
-		c.Eras, c.Defragment = a.eras(act.Eras), act.Defragment
+		c.Eras, c.Defragment = a.prepareForkGuard(act.Eras), act.Defragment
 		a.board.watched = a.board.record.Life
 		a.etcd.Start(ctx, c, a.board.beforeStart(act, f.backups.BeforeUpgrade(control.Snapshot{
 			Cluster: a.board.disk.Cluster, Etcd: a.board.disk.Etcd, From: c.Name})))
@@ -88,9 +88,10 @@ func (a *Agent) startInSeat(ctx context.Context, act bootstrap.Action, c etcd.Co
 	return nil
 }
 
-// eras converts the decision's eras to etcd's. A skip stays pending until a child has started with it, because the
-// child may exit before it raises the term.
-func (a *Agent) eras(e bootstrap.Eras) *etcd.Eras {
+// prepareForkGuard returns the settings that keep the member out of a forked history. If the decision asks for a skip to
+// a new term range, it also notes that on the board. The skip stays pending until a child has started with it, because
+// the child may exit before it raises the term.
+func (a *Agent) prepareForkGuard(e bootstrap.Eras) *etcd.Eras {
 	out := &etcd.Eras{Trusted: e.Trusted, Own: bootstrap.Era(a.board.disk.History.Commit.Term)}
 	if e.Skip {
 		a.board.pendingSkip = a.board.record.Life

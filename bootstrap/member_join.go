@@ -143,5 +143,5 @@ func checkOtherPlan(s State) (Action, bool) {
 	if a, ok := checkSuccessor(s); ok {
 		return a, true
 	}
-	return checkPredecessor(s)
+	return holdWhileFormerClusterWorks(s)
 }

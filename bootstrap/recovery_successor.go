@@ -121,7 +121,9 @@ func knownVoters(s State) []Member {
 	return append(seen, voters...)
 }
 
-// tallyKnownVoters is tallyVoters for any board that knows two plans, also one without data. It does not fill idle.
+// tallyKnownVoters counts the voters of this board's cluster, those that are online, and those that have lost their
+// disks. Unlike tallyVoters, it also works on a board without data, where it takes the voters from the bootstrap plan
+// and from the members that the board has seen. It needs a rival plan, and leaves the tally's other fields empty.
 func tallyKnownVoters(s State) (e voterTally) {
 	for _, m := range knownVoters(s) {
 		e.voters++
@@ -187,9 +189,9 @@ func checkSuccessor(s State) (Action, bool) {
 		clusterID(s.Plan), clusterID(s.Founding.Rival))), true
 }
 
-// checkPredecessor handles a board without data that has followed a successor, which is off while the earlier cluster
-// works.
-func checkPredecessor(s State) (Action, bool) {
+// holdWhileFormerClusterWorks blocks a board without data that follows a restored cluster, if that cluster is offline
+// and the one that it was restored from still works. Only the operator knows which of the two is the real one.
+func holdWhileFormerClusterWorks(s State) (Action, bool) {
 	if !otherClusterWorks(s) || !slices.Contains(s.Plan.Former, clusterID(s.Founding.Rival)) || Deserted(s) ||
 		peerWithOtherData(s, clusterID(s.Founding.Rival)) != nil {
 		return Action{}, false

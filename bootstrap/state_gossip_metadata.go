@@ -134,7 +134,8 @@ type Peer struct {
 	Checks string `json:"Checks,omitempty" gossip:"ck"`
 	// The worst of the warnings that only it can detect.
 	Worst SharedWarning `json:"Worst,omitzero"`
-	// Its rotation state, without Finish; zero: unknown.
+	// How far it has come in a rotation of the fleet's secret. The zero value means unknown. Epoch.Finish is never sent,
+	// because a board finishes a rotation when it sees that another board is ahead of it.
 	Epoch Epoch `json:"Epoch"`
 	// Its etcd must restart to trust the CAs of Epoch.
 	Unsettled bool `json:"Unsettled" gossip:"1"`
@@ -203,7 +204,7 @@ func Metadata(s State, o Own) Peer {
 		JoinOnly: !Founds(o.Want, o.Disk), Restarts: !PendingRestart(s).Since.IsZero(), Mislists: Mislisted(s),
 		Measures: Measures{Sync: o.Measures.Sync}, Failing: o.Disk.Errors > 0,
 		Epoch: o.Secret.Epoch, Unsettled: !o.Secret.settled(), Rollout: o.Rollout, MemoryMiB: o.Self.Memory >> 20}
-	p.Epoch.Finish = false // other boards finish when they see a peer ahead of them
+	p.Epoch.Finish = false // see Peer.Epoch
 	if s.Unready.Declines {
 		p.Vote = VoteNever
 	}

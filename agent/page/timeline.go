@@ -53,9 +53,9 @@ type period struct {
 
 // strip is the timeline of the cluster, or of a group of boards with the same history.
 type strip struct {
-	Name, Text string
-	Bars       []bar
-	Marks      []int // columns in which the leader changed
+	Name, Text    string
+	Bars          []bar
+	LeaderChanges []int // columns in which the leader changed
 }
 
 // bar is a span as it is drawn, in columns.
@@ -80,7 +80,7 @@ func lastDay(events []control.Event, now time.Time) *timeline {
 	s := strip{Name: "Writes", Bars: p.bars(writes), Text: p.incidents(writes)}
 	changes, leader := p.leaders(runs)
 	for _, at := range changes {
-		s.Marks = append(s.Marks, min(p.column(at), columns-1))
+		s.LeaderChanges = append(s.LeaderChanges, min(p.column(at), columns-1))
 	}
 	s.Text += p.leaderWords(changes, leader)
 	return &timeline{Title: p.title(), Start: p.tick(p.from), Middle: p.tick(p.from.Add(now.Sub(p.from) / 2)),

@@ -81,7 +81,7 @@ type key struct{ What, Words string }
 // Legend explains the bars and marks that are drawn.
 func (t timeline) Legend() []key {
 	alike := map[string]string{"yes": "well", unanswered: "wrong", "no": "gone"}
-	drawn := map[string]bool{"mark": len(t.Strips[0].Marks) > 0}
+	drawn := map[string]bool{"mark": len(t.Strips[0].LeaderChanges) > 0}
 	for _, s := range t.Strips {
 		for _, b := range s.Bars {
 			drawn[cmp.Or(alike[b.What], b.What)] = true

@@ -16,8 +16,8 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// Restoring is what Restore works with.
-type Restoring struct {
+// RestoreJob holds the operator's request for a restore, and everything else that Restore needs to carry it out.
+type RestoreJob struct {
 	Request    control.Restoring
 	Data       string                         // a data directory in the archive; "": Request.From is a snapshot, or
 	Packed     io.Reader                      // such a directory, as [Outside.Pack] packs it; nil: not from outside
@@ -31,7 +31,7 @@ type Restoring struct {
 // Restore brings keys of the cluster back to what old data has. It takes a snapshot of the present state first, if
 // there is anything to change. Keys that a client writes meanwhile stay as they are, and every value that Restore
 // overwrites or deletes is in that snapshot.
-func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done control.Restored, err error) {
+func (s *Store) Restore(ctx context.Context, to Source, r RestoreJob) (done control.Restored, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("cannot restore %s: %w", r.Request.Source(), err)
@@ -45,7 +45,7 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 	if x == nil {
 		x = &restorer{dir: s.dir, done: &control.Restored{Revision: r.Request.Since}, living: map[int64]bool{}}
 	}
-	x.Restoring, x.endpoints = r, to.Endpoints
+	x.RestoreJob, x.endpoints = r, to.Endpoints
 	x.saveUndo = s.undoSnapshotFunc(ctx, to, x)
 	err = errors.Join(s.restore(ctx, to, x), s.clean())
 	if err == nil && x.reusable() {
@@ -95,7 +95,7 @@ func (s *Store) restore(ctx context.Context, to Source, x *restorer) (err error)
 			x.undone, err = s.writesAfter(x.Request.Snapshot())
 		}
 	default: // only a server can apply a member's log
-		past, err := s.past(ctx, x.Restoring)
+		past, err := s.past(ctx, x.RestoreJob)
 		if err != nil {
 			return err
 		}
@@ -132,7 +132,7 @@ func (s *Store) extract(ctx context.Context, reader etcd.Subprocess, request con
 }
 
 // past says where a member's old data lies, if there is room to serve a copy of it.
-func (s *Store) past(ctx context.Context, r Restoring) (past etcd.Rehearsal, err error) {
+func (s *Store) past(ctx context.Context, r RestoreJob) (past etcd.Rehearsal, err error) {
 	past = etcd.Rehearsal{Data: r.Data, Scratch: filepath.Join(s.dir, "scratch"+part), Server: r.Server}
 	if r.Packed != nil {
 		past.Data = filepath.Join(s.dir, "outside"+part)
@@ -154,7 +154,7 @@ func (s *Store) past(ctx context.Context, r Restoring) (past etcd.Rehearsal, err
 
 // restorer carries out one restore, as of the cluster's revision in done.
 type restorer struct {
-	Restoring
+	RestoreJob
 	old, now    *etcd.Client
 	snapshot    *etcd.KeyFile // the old data if old is nil
 	plan        *plan         // nil: a check that keeps nothing

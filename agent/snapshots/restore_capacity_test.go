@@ -55,7 +55,7 @@ func (b *busyCluster) take() string {
 
 func (b *busyCluster) drop(prefix string) { b.do(clientv3.OpDelete(prefix, clientv3.WithPrefix())) }
 
-func (b *busyCluster) mustRefuse(r Restoring, words ...string) {
+func (b *busyCluster) mustRefuse(r RestoreJob, words ...string) {
 	b.t.Helper()
 	before := b.do(clientv3.OpGet("k"))
 	for _, r.Request.Check = range []bool{true, false} {
@@ -76,7 +76,7 @@ func TestRestore_RefusesTooManyKeys(t *testing.T) {
 	revision := b.fill("a/", 1000, 400, 1)
 	b.drop("a/")
 	b.fill("b/", 1000, 400, 1)
-	r := Restoring{Request: control.Restoring{Revision: revision, Missing: true}, Voters: smallVoters(4)}
+	r := RestoreJob{Request: control.Restoring{Revision: revision, Missing: true}, Voters: smallVoters(4)}
 	b.mustRefuse(r, "5833 keys", "pi can hold only 5468", "agent snapshot save FILE", fmt.Sprint("--revision ", revision))
 
 	// The remedy: the snapshot outlasts the history, and a part fits.
@@ -100,7 +100,7 @@ func TestRestore_RefusesTooManyLeases(t *testing.T) {
 		leases = append(leases, lease.ID)
 		b.do(clientv3.OpPut(fmt.Sprint("a/", i), "", clientv3.WithLease(lease.ID)))
 	}
-	r := Restoring{Request: control.Restoring{From: b.take()}, Voters: smallVoters(1)}
+	r := RestoreJob{Request: control.Restoring{From: b.take()}, Voters: smallVoters(1)}
 	b.drop("a/")
 	if done, err := b.store.Restore(t.Context(), b.to, r); err != nil || done.Returned != 100 {
 		t.Fatalf("leases that the cluster has already: %+v, %v", done, err)
@@ -127,7 +127,7 @@ func TestRestore_RefusesTooManyKeysOnOneLease(t *testing.T) {
 		}
 		return b.do(puts...)
 	}
-	r := Restoring{Request: control.Restoring{Revision: put("a/"), Missing: true}, Voters: smallVoters(1)}
+	r := RestoreJob{Request: control.Restoring{Revision: put("a/"), Missing: true}, Voters: smallVoters(1)}
 	b.drop("a/")
 	put("b/")
 	b.mustRefuse(r, "240 keys on one lease", "pi can hold only 199")
@@ -154,7 +154,7 @@ func TestRestore_MakesNoRoomOnAFullLease(t *testing.T) {
 	revision := put("a/", 10)
 	b.drop("a/")
 	put("b/", 10)
-	r := Restoring{Request: control.Restoring{Revision: revision}, Voters: smallVoters(1)}
+	r := RestoreJob{Request: control.Restoring{Revision: revision}, Voters: smallVoters(1)}
 	b.mustRefuse(r, "209 keys on one lease", "pi can hold only 199")
 	b.drop("b/")
 	if done, err := b.store.Restore(t.Context(), b.to, r); err != nil || done.Returned != 10 {
@@ -174,7 +174,7 @@ func TestRestore_CountsLongNamesOnALease(t *testing.T) {
 	for i := range 37 {
 		b.do(clientv3.OpPut(fmt.Sprintf("%01000d", i), "", clientv3.WithLease(lease.ID)))
 	}
-	b.mustRefuse(Restoring{Request: control.Restoring{Revision: revision, Missing: true}, Voters: smallVoters(1)},
+	b.mustRefuse(RestoreJob{Request: control.Restoring{Revision: revision, Missing: true}, Voters: smallVoters(1)},
 		"202 keys on one lease", "pi can hold only 199")
 }
 
@@ -185,7 +185,7 @@ func TestRestore_CountsOverhead(t *testing.T) {
 	large.fill("a/", 4200, 16, 2100)
 	b := smallCluster(t)
 	b.store = large.store
-	b.mustRefuse(Restoring{Request: control.Restoring{From: large.take()}}, "etcd.quota is 16MiB")
+	b.mustRefuse(RestoreJob{Request: control.Restoring{From: large.take()}}, "etcd.quota is 16MiB")
 }
 
 // The keys fit before and afterwards, but not together.
@@ -195,7 +195,7 @@ func TestRestore_DeletesFirstWhereRoomIsShort(t *testing.T) {
 	want := b.keys()
 	b.drop("a/")
 	before := b.fill("b/", 1000, 400, 1)
-	done, err := b.store.Restore(t.Context(), b.to, Restoring{Request: control.Restoring{Revision: revision},
+	done, err := b.store.Restore(t.Context(), b.to, RestoreJob{Request: control.Restoring{Revision: revision},
 		Voters: smallVoters(4)})
 	if err != nil {
 		t.Fatalf("%+v, %v", done, err)
@@ -220,7 +220,7 @@ func TestRestore_NeedsNoHistoryOnceItWrites(t *testing.T) {
 	}
 	revision := b.do(clientv3.OpPut("a/lock", "", clientv3.WithLease(lease.ID)))
 	b.drop("a/")
-	done, err := b.store.Restore(t.Context(), b.to, Restoring{Request: control.Restoring{Revision: revision},
+	done, err := b.store.Restore(t.Context(), b.to, RestoreJob{Request: control.Restoring{Revision: revision},
 		Unfinished: Unfinished{Saved: func(control.Snapshot, string) {
 			if _, err := b.c.Revoke(t.Context(), lease.ID); err != nil {
 				t.Fatal(err)

@@ -42,7 +42,7 @@ func TestRestore_ReportsManyWritesOfClients(t *testing.T) {
 	b := newBusyCluster(t)
 	const first, end = 200, 200 + 2*mostLookups
 	var left, want []string
-	done, err := b.store.Restore(t.Context(), b.to, Restoring{
+	done, err := b.store.Restore(t.Context(), b.to, RestoreJob{
 		Request: control.Restoring{From: b.snapshot, TellLeft: true},
 		Unfinished: Unfinished{Saved: func(control.Snapshot, string) {
 			b.putRange(first, end, "client")
@@ -70,7 +70,7 @@ func TestRestore_KeysInAGap(t *testing.T) {
 	b := newBusyCluster(t)
 	b.do(clientv3.OpDelete("k0301"), clientv3.OpDelete("k5000")) // each behind a key that exists
 	before := b.do()
-	done, err := b.store.Restore(t.Context(), b.to, Restoring{Request: control.Restoring{From: b.snapshot, Missing: true},
+	done, err := b.store.Restore(t.Context(), b.to, RestoreJob{Request: control.Restoring{From: b.snapshot, Missing: true},
 		Unfinished: Unfinished{Saved: func(control.Snapshot, string) {
 			b.do(clientv3.OpPut("k0100+", "client"), clientv3.OpPut("k0127", "client"))
 		}}})

@@ -55,9 +55,9 @@ func TestResume_DeletesFirstUnderNoSpace(t *testing.T) {
 // A write that adds nothing is refused under NOSPACE too, and the alarm stays unless the restore deletes enough.
 func TestRestore_RefusedIfNoSpaceWouldStay(t *testing.T) {
 	b := fullCluster(t)
-	b.mustRefuse(Restoring{Request: control.Restoring{From: b.snapshot, Prefix: "a"}}, "etcd.quota is 16MiB")
+	b.mustRefuse(RestoreJob{Request: control.Restoring{From: b.snapshot, Prefix: "a"}}, "etcd.quota is 16MiB")
 	request := control.Restoring{From: b.snapshot, Prefix: "b/" + strings.Repeat("0", 14)}
-	if done, err := b.store.Restore(t.Context(), b.to, Restoring{Request: request}); err != nil || done.Removed != 1 {
+	if done, err := b.store.Restore(t.Context(), b.to, RestoreJob{Request: request}); err != nil || done.Removed != 1 {
 		t.Errorf("only a deletion: %+v, %v", done, err)
 	}
 }

@@ -22,7 +22,7 @@ func TestRestore_FromHistory(t *testing.T) {
 	}
 	var left []string
 	restore := func(request control.Restoring, at string, do func()) (control.Restored, error) {
-		return b.store.Restore(t.Context(), b.to, Restoring{Request: request, Tell: func(d control.Difference) error {
+		return b.store.Restore(t.Context(), b.to, RestoreJob{Request: request, Tell: func(d control.Difference) error {
 			if d.Left {
 				left = append(left, string(d.Key))
 			} else if string(d.Key) == at {
@@ -96,7 +96,7 @@ func TestRestore_FromHistoryWithLeases(t *testing.T) {
 	if _, err := b.c.Revoke(t.Context(), leases["ended"]); err != nil {
 		t.Fatal(err)
 	}
-	done, err := b.store.Restore(t.Context(), b.to, Restoring{Request: control.Restoring{Revision: revision,
+	done, err := b.store.Restore(t.Context(), b.to, RestoreJob{Request: control.Restoring{Revision: revision,
 		TellLeft: true},
 		Tell: func(d control.Difference) error {
 			if string(d.Key) != "living" || d.Left {

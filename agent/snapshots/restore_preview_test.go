@@ -31,7 +31,7 @@ func TestRestore_ReusesItsPreview(t *testing.T) {
 			t.Parallel()
 			b := newBusyCluster(t)
 			request, before := control.Restoring{From: b.snapshot, Check: true, Reuse: true}, b.keys()
-			check, err := b.store.Restore(t.Context(), b.to, Restoring{Request: request})
+			check, err := b.store.Restore(t.Context(), b.to, RestoreJob{Request: request})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -43,7 +43,7 @@ func TestRestore_ReusesItsPreview(t *testing.T) {
 			before = b.keys()
 			var left []string
 			compared := false
-			done, err := b.store.Restore(t.Context(), b.to, Restoring{Request: request,
+			done, err := b.store.Restore(t.Context(), b.to, RestoreJob{Request: request,
 				Tell: func(d control.Difference) error {
 					if compared = compared || !d.Left; d.Left {
 						left = append(left, string(d.Key))
@@ -65,7 +65,7 @@ func TestRestore_ReusesItsPreview(t *testing.T) {
 				t.Errorf("reported as left alone: %q, want %q", left, want)
 			}
 			if _, err := b.store.Restore(t.Context(), b.to,
-				Restoring{Request: control.Restoring{From: done.Saved}}); err != nil {
+				RestoreJob{Request: control.Restoring{From: done.Saved}}); err != nil {
 				t.Fatal(err)
 			}
 			b.mustHold("undone", before)

@@ -57,7 +57,7 @@ func TestRestore_OutlastsBrokenRequests(t *testing.T) {
 	for _, step := range []string{"reads", "writes", "resumed writes"} {
 		t.Run(step, func(t *testing.T) {
 			b := newBusyCluster(t)
-			cuts, r := b.cutRequests(), Restoring{Request: control.Restoring{From: b.snapshot}}
+			cuts, r := b.cutRequests(), RestoreJob{Request: control.Restoring{From: b.snapshot}}
 			run := func() (control.Restored, error) { return b.store.Restore(t.Context(), b.to, r) }
 			switch step {
 			case "reads":

@@ -19,7 +19,7 @@ func (b *busyCluster) stoppedRestore(request control.Restoring) Unfinished {
 	dir := b.t.TempDir()
 	rest := Unfinished{Note: filepath.Join(dir, "note"), Plan: filepath.Join(dir, "plan"),
 		Saved: func(control.Snapshot, string) { stop() }}
-	if _, err := b.store.Restore(ctx, b.to, Restoring{Request: request, Unfinished: rest}); err == nil {
+	if _, err := b.store.Restore(ctx, b.to, RestoreJob{Request: request, Unfinished: rest}); err == nil {
 		b.t.Fatal("the restore did not stop")
 	}
 	return rest

@@ -34,7 +34,7 @@ func TestRestore_BreaksPostgreSQLsSeal(t *testing.T) {
 				t.Fatal(err)
 			}
 			put(c.changed, "later")
-			if _, err := store.Restore(t.Context(), to, Restoring{Request: control.Restoring{From: taken.Name}}); err != nil {
+			if _, err := store.Restore(t.Context(), to, RestoreJob{Request: control.Restoring{From: taken.Name}}); err != nil {
 				t.Fatal(err)
 			}
 			seal, err := client.Get(t.Context(), decision.SealKey)

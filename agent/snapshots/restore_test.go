@@ -113,7 +113,7 @@ func TestRestore(t *testing.T) {
 	const after = "app/same=2 changed=new later=5"
 	restore := func(how control.Restoring) (done control.Restored, told []string) {
 		t.Helper()
-		done, err := store.Restore(t.Context(), to, Restoring{Request: how, Tell: func(d control.Difference) error {
+		done, err := store.Restore(t.Context(), to, RestoreJob{Request: how, Tell: func(d control.Difference) error {
 			told = append(told, string(d.Key))
 			return nil
 		}})
@@ -168,7 +168,7 @@ func TestRestore_ManyKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	seen := 0
-	done, err := store.Restore(t.Context(), to, Restoring{Request: control.Restoring{From: taken.Name},
+	done, err := store.Restore(t.Context(), to, RestoreJob{Request: control.Restoring{From: taken.Name},
 		Tell: func(d control.Difference) error {
 			if seen++; seen > 1 {
 				return nil
@@ -194,7 +194,7 @@ func TestRestore_FromAStoppedMember(t *testing.T) {
 	kill()
 	before := files(t, dir)
 	store := NewStore(filepath.Join(t.TempDir(), "snapshots"))
-	done, err := store.Restore(t.Context(), to, Restoring{Request: control.Restoring{From: "0001-removed", Missing: true},
+	done, err := store.Restore(t.Context(), to, RestoreJob{Request: control.Restoring{From: "0001-removed", Missing: true},
 		Data: dir})
 	if err != nil || done.Returned != 2 || contents(t, c) != "key0=value key1=value key2=value" {
 		t.Errorf("%+v, %v; the cluster has %s", done, err, contents(t, c))
@@ -221,7 +221,7 @@ func TestRestore_AfterTheEndOfTheOldData(t *testing.T) {
 		t.Fatal(err)
 	}
 	after := later.Header.Revision
-	for _, r := range []Restoring{{Request: control.Restoring{From: taken.Name, After: after}},
+	for _, r := range []RestoreJob{{Request: control.Restoring{From: taken.Name, After: after}},
 		{Request: control.Restoring{From: "0001-removed", After: after}, Data: dir}} {
 		r.Request.Check = true
 		if done, err := store.Restore(t.Context(), to, r); err != nil || done.Removed != 0 {
@@ -235,7 +235,7 @@ func TestRestore_AfterNeedsTheSnapshotsRevision(t *testing.T) {
 	b := smallCluster(t)
 	after := b.fill("a/", 1, 8, 1)
 	b.fill("b/", 1, 8, 1)
-	r := Restoring{Request: control.Restoring{From: b.take(), After: after}}
+	r := RestoreJob{Request: control.Restoring{From: b.take(), After: after}}
 	b.drop("b/")
 	if err := os.WriteFile(filepath.Join(b.store.dir, r.Request.From+fact), nil, 0o600); err != nil {
 		t.Fatal(err)

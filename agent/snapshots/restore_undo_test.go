@@ -27,7 +27,7 @@ func TestRestore_LeavesKeysToTheirLeases(t *testing.T) {
 		b.do(put("leader", "new", present), put("lock", "new", present), put("plain", "new", present),
 			put("same", "new", present))
 		var held []string
-		done, err := b.store.Restore(t.Context(), b.to, Restoring{Request: request, Tell: func(d control.Difference) error {
+		done, err := b.store.Restore(t.Context(), b.to, RestoreJob{Request: request, Tell: func(d control.Difference) error {
 			if d.Held {
 				held = append(held, string(d.Key))
 			}
@@ -50,7 +50,7 @@ func TestUndo_TakesBackOnlyItsRestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.do(put("later", "client"), clientv3.OpDelete("other"), put("rewritten", "client"))
-	undo := Restoring{Request: control.Restoring{From: done.Undo}}
+	undo := RestoreJob{Request: control.Restoring{From: done.Undo}}
 	const want = "added=new changed=new later=client rewritten=client"
 	if _, err := b.store.Restore(t.Context(), b.to, undo); err != nil || contents(t, b.c) != want {
 		t.Errorf("%v; the cluster has %s", err, contents(t, b.c))
@@ -70,7 +70,7 @@ func TestUndo_TakesBackOnlyItsRestore(t *testing.T) {
 
 func TestUndo_OfAnOrdinarySnapshot(t *testing.T) {
 	b := newBusyCluster(t)
-	undo := Restoring{Request: control.Restoring{From: b.take() + control.UndoSuffix}}
+	undo := RestoreJob{Request: control.Restoring{From: b.take() + control.UndoSuffix}}
 	_, err := b.store.Restore(t.Context(), b.to, undo)
 	if err == nil || !strings.Contains(err.Error(), "nothing to undo") || strings.Contains(err.Error(), "instead") {
 		t.Errorf("got %v; want it to say that there is nothing to undo, and to advise no restore", err)

@@ -16,7 +16,7 @@ import (
 func TestRestore_KeysOnly(t *testing.T) {
 	b := newBusyCluster(t)
 	var kinds []string
-	_, err := b.store.Restore(t.Context(), b.to, Restoring{Request: control.Restoring{From: b.snapshot, KeysOnly: true},
+	_, err := b.store.Restore(t.Context(), b.to, RestoreJob{Request: control.Restoring{From: b.snapshot, KeysOnly: true},
 		Tell: func(d control.Difference) error {
 			kinds = append(kinds, fmt.Sprint(d.Old != nil, d.Now != nil, len(d.Old)+len(d.Now)))
 			return nil

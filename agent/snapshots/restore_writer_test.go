@@ -126,7 +126,7 @@ func TestRestore_UnderAWriter(t *testing.T) {
 			write := func() { b.clientWrites(c.compact); before = b.keys() }
 			if c.at == "" {
 				check, err := b.store.Restore(t.Context(), b.to,
-					Restoring{Request: control.Restoring{From: b.snapshot, Check: true}})
+					RestoreJob{Request: control.Restoring{From: b.snapshot, Check: true}})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -134,7 +134,7 @@ func TestRestore_UnderAWriter(t *testing.T) {
 				write()
 			}
 			var left []string
-			done, err := b.store.Restore(t.Context(), b.to, Restoring{Request: request,
+			done, err := b.store.Restore(t.Context(), b.to, RestoreJob{Request: request,
 				Tell: func(d control.Difference) error {
 					if d.Left {
 						left = append(left, string(d.Key))
@@ -159,7 +159,7 @@ func TestRestore_UnderAWriter(t *testing.T) {
 			}
 			if len(c.returned) > 0 {
 				if _, err := b.store.Restore(t.Context(), b.to,
-					Restoring{Request: control.Restoring{From: done.Saved}}); err != nil {
+					RestoreJob{Request: control.Restoring{From: done.Saved}}); err != nil {
 					t.Fatal(err)
 				}
 				b.mustHold("undone", before)

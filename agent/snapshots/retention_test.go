@@ -207,7 +207,7 @@ func TestRestore_PrunesUndoSnapshots(t *testing.T) {
 	from, saved := taken.Name, []string{}
 	for n := range 7 {
 		b.do(clientv3.OpPut("k0001", fmt.Sprint(n)))
-		done, err := b.store.Restore(t.Context(), b.to, Restoring{Request: control.Restoring{From: from}})
+		done, err := b.store.Restore(t.Context(), b.to, RestoreJob{Request: control.Restoring{From: from}})
 		if err != nil {
 			t.Fatal(err)
 		}

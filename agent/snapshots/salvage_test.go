@@ -38,7 +38,7 @@ func TestRestore_FromOutside(t *testing.T) {
 		packed, w := io.Pipe()
 		go func() { w.CloseWithError(data.Pack(w)) }()
 		var told []string
-		done, err := store.Restore(t.Context(), to, Restoring{Request: control.Restoring{From: given, Check: true},
+		done, err := store.Restore(t.Context(), to, RestoreJob{Request: control.Restoring{From: given, Check: true},
 			Packed: packed, Size: data.Size(), Tell: func(d control.Difference) error {
 				told = append(told, string(d.Key))
 				return nil

@@ -39,7 +39,7 @@ func (a accessControl) read(ctx context.Context) (accessRecords, error) {
 	}
 	has := func(role string) bool { return slices.Contains(roles.Roles, role) }
 	return accessRecords{enabled: status.Enabled, hasRoot: slices.Contains(users.Users, RootUser),
-		markedOn: has(onRole), ownerOff: has(offRole), recorded: has(migratedRole)}, nil
+		hasOnRole: has(onRole), ownerOff: has(offRole), recorded: has(migratedRole)}, nil
 }
 
 // migrate gives a role for all keys to each of the applications whose user has no role, so that it keeps working, and

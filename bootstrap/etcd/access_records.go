@@ -17,17 +17,17 @@ const (
 
 // accessRecords is what a cluster's data says about access control.
 type accessRecords struct {
-	enabled  bool // etcd's own switch
-	hasRoot  bool // RootUser exists, as it must before access control can be on
-	recorded bool // migratedRole exists
-	markedOn bool // onRole exists
-	ownerOff bool // offRole exists
+	enabled   bool // etcd's own switch
+	hasRoot   bool // RootUser exists, as it must before access control can be on
+	recorded  bool // migratedRole exists
+	hasOnRole bool // onRole exists
+	ownerOff  bool // offRole exists
 }
 
 // migrated reports whether nobody may be given keys any more. 0.6.0 did not record that, so its traces count too: access
 // control is on, was on until `etcdctl auth disable`, or was on until `agent access off`.
 func (r accessRecords) migrated() bool {
-	return r.recorded || r.enabled || r.markedOn || r.ownerOff && r.hasRoot
+	return r.recorded || r.enabled || r.hasOnRole || r.ownerOff && r.hasRoot
 }
 
 // pending reports whether access control is off although the owner has not turned it off.
@@ -35,5 +35,5 @@ func (r accessRecords) pending() bool { return !r.enabled && !r.ownerOff }
 
 // lagging reports whether the roles have yet to follow etcd's switch, or to record a migration of 0.6.0.
 func (r accessRecords) lagging() bool {
-	return r.enabled && (r.ownerOff || !r.markedOn) || r.migrated() && !r.recorded
+	return r.enabled && (r.ownerOff || !r.hasOnRole) || r.migrated() && !r.recorded
 }

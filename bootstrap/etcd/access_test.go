@@ -25,7 +25,7 @@ func TestNextAccessStep(t *testing.T) {
 	var (
 		ofOld     = accessRecords{}
 		migrated  = accessRecords{recorded: true}
-		on        = accessRecords{recorded: true, hasRoot: true, enabled: true, markedOn: true}
+		on        = accessRecords{recorded: true, hasRoot: true, enabled: true, hasOnRole: true}
 		off       = accessRecords{recorded: true, hasRoot: true, ownerOff: true}
 		reenabled = accessRecords{recorded: true, hasRoot: true, ownerOff: true, enabled: true}
 		byHand    = accessRecords{hasRoot: true, enabled: true}
@@ -252,7 +252,7 @@ func TestRecordsFollowTheSwitch(t *testing.T) {
 	}
 	g.must(follow(nil))
 	g.must(follow(nil))
-	if r, err := g.admin.access().read(soon(t)); err != nil || r.ownerOff || !r.markedOn || choices != 2 {
+	if r, err := g.admin.access().read(soon(t)); err != nil || r.ownerOff || !r.hasOnRole || choices != 2 {
 		t.Errorf("%+v after %d attempts to store the choice: %v", r, choices, err)
 	}
 

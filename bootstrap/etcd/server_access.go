@@ -84,7 +84,7 @@ func accessChange(setup AccessSetup, f accessFacts) accessStep {
 		return accessTurnOff
 	case setup.Recovering && !setup.Off && f.ownerOff:
 		return accessForgetOff
-	case !f.tls && f.markedOn:
+	case !f.tls && f.hasOnRole:
 		// Without TLS only a password would get anyone in, and nobody may have root's.
 		return accessSuspend
 	case !f.tls || !f.allTLS || !f.pending():
@@ -123,7 +123,7 @@ func storedAccess(store auth.AuthStore) accessRecords {
 	}
 	enabled := store.IsAuthEnabled()
 	_, err := store.UserGet(&pb.AuthUserGetRequest{Name: RootUser})
-	return accessRecords{enabled: enabled, hasRoot: err == nil, markedOn: has(onRole), ownerOff: has(offRole),
+	return accessRecords{enabled: enabled, hasRoot: err == nil, hasOnRole: has(onRole), ownerOff: has(offRole),
 		recorded: has(migratedRole)}
 }
 
@@ -175,7 +175,7 @@ func (g accessGate) settle(ctx context.Context, c Config, s *etcdserver.EtcdServ
 	case <-s.StoppingNotify():
 		return
 	}
-	leadersTurn := time.Now().Add(s.Cfg.ElectionTimeout())
+	leaderDeadline := time.Now().Add(s.Cfg.ElectionTimeout())
 	for removed := false; c.Access != nil; {
 		facts, running := readAccess(s, c.CA != "")
 		if !running || ctx.Err() != nil {
@@ -189,7 +189,7 @@ func (g accessGate) settle(ctx context.Context, c Config, s *etcdserver.EtcdServ
 			break
 		}
 		// The founders all get here at once, and each would spend a tenth of a second or more on root's password.
-		if facts.unused && s.Leader() != s.MemberID() && time.Now().Before(leadersTurn) {
+		if facts.unused && s.Leader() != s.MemberID() && time.Now().Before(leaderDeadline) {
 			time.Sleep(2 * time.Millisecond)
 			continue
 		}

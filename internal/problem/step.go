@@ -69,12 +69,12 @@ func (s Step) Has(tags ...Tag) bool {
 func (s Step) Running(command string) Step {
 	s.Command = command
 	s.Login = s.Has(Console) || ParseCommand(command).needsLogin()
-	return s.marked()
+	return s.withCautions()
 }
 
-// marked sets the fields that tell a script not to take the step blindly. It clears none, because a newer board may
+// withCautions sets the fields that tell a script not to take the step blindly. It clears none, because a newer board may
 // know more.
-func (s Step) marked() Step {
+func (s Step) withCautions() Step {
 	s.Destructive = s.Destructive || s.Has(Discard, Risky) || ParseCommand(s.Command).destroys()
 	s.Conditional = s.Conditional || s.Has(If, LastResort)
 	s.Alternative = s.Alternative || s.Has(Or)
@@ -86,7 +86,7 @@ func (s Step) tagged(tag Tag) Step {
 	if !s.Has(tag) {
 		s.Tags = strings.TrimSpace(s.Tags + " " + string(tag))
 	}
-	return s.marked()
+	return s.withCautions()
 }
 
 // Steps is a list of steps. Its methods return new lists, because the catalogue shares its own with every problem.
@@ -161,7 +161,7 @@ func (s *Steps) UnmarshalJSON(data []byte) error {
 	err := json.Unmarshal(data, &all)
 	*s = nil
 	for _, step := range all {
-		*s = append(*s, step.marked())
+		*s = append(*s, step.withCautions())
 	}
 	return err
 }

@@ -11,8 +11,8 @@ const (
 	CauseUnknown Cause = "unknown"
 
 	// These causes are no evidence against the change.
-	CauseInstall  Cause = "install"  // dpkg failed or was interrupted, or another version was installed
-	CauseRecalled Cause = "recalled" // the change has failed on another board
+	CauseInstall         Cause = "install"  // dpkg failed or was interrupted, or another version was installed
+	CauseFailedElsewhere Cause = "recalled" // the change has failed on another board
 
 	// These causes may have nothing to do with the change. A pulled cable, a full disk or power cuts fail the health
 	// check in the same way.

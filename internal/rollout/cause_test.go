@@ -34,7 +34,7 @@ func TestEvidenceOfFailuresStoredWithoutACause(t *testing.T) {
 // A rollout.json that was stored up to 0.2.0 has only the text of a failure.
 func TestCausesOfStoredTexts(t *testing.T) {
 	for why, want := range map[string]Cause{
-		"it had failed on s2: it crashed 3 times": CauseRecalled,
+		"it had failed on s2: it crashed 3 times": CauseFailedElsewhere,
 		"dpkg failed: no space":                   CauseInstall,
 		"the board started 3 times":               CausePower,
 		"the disk takes no writes":                CauseDisk,

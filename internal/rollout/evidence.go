@@ -28,7 +28,7 @@ const (
 // Evidence returns how strongly a single failure with this cause suggests that the change is at fault.
 func (c Cause) Evidence() Evidence {
 	switch c {
-	case CauseInstall, CauseRecalled:
+	case CauseInstall, CauseFailedElsewhere:
 		return NoEvidence
 	case CauseSilent, CauseCrash, CauseEndpoint, CauseCheck:
 		return Suspect

@@ -58,9 +58,9 @@ func (p Probation) Request() Request {
 		OldEtcd: p.OldEtcd}
 }
 
-// IsRecall reports whether an attempt belongs to a rollback window. The only change that such an attempt makes is a
-// recall: the board takes the lock in order to roll back a version that has failed elsewhere.
-func IsRecall(attempt string) bool { return strings.HasSuffix(attempt, probationSuffix) }
+// IsRollbackAttempt reports whether an attempt belongs to a rollback window. In such an attempt, the board takes the
+// lock only in order to roll back a version that has failed elsewhere.
+func IsRollbackAttempt(attempt string) bool { return strings.HasSuffix(attempt, probationSuffix) }
 
 // Vitals is what the agent reports to root about the new version during the rollback window.
 type Vitals struct {
@@ -71,8 +71,8 @@ type Vitals struct {
 	// Excused is true if something other than the version would explain a crash now, such as a disk fault or new
 	// settings that are being tried.
 	Excused bool `json:"excused"`
-	// Recall says why this board should roll back once it gets the lock. It is "" if the board should not.
-	Recall string `json:"recall"`
+	// WhyRollBack says why this board should roll back once it gets the lock. It is "" if the board should not.
+	WhyRollBack string `json:"recall"`
 	// Converted is true if all members run a newer etcd than the old package has, which makes a rollback impossible.
 	Converted bool `json:"converted"`
 }
@@ -128,14 +128,14 @@ func (w Watch) See(now time.Time, s Sight) (Watch, Reason) {
 		w.last = s
 	}
 	w.last.Reply, w.run, w.Board, w.silent = r, r.Run, r.Vitals.Board, 0
-	if w.sick += step; r.Vitals.Healthy || r.Vitals.Recall == "" {
+	if w.sick += step; r.Vitals.Healthy || r.Vitals.WhyRollBack == "" {
 		w.sick = 0
 	}
 	switch {
 	case w.Crashes >= maxCrashes:
 		return w, Reason{CauseCrash, fmt.Sprintf("it crashed %d times", w.Crashes)}
 	case r.Phase == Back || w.sick >= sickAfter:
-		return w, Reason{CauseRecalled, cmp.Or(r.Vitals.Recall, r.Why)}
+		return w, Reason{CauseFailedElsewhere, cmp.Or(r.Vitals.WhyRollBack, r.Why)}
 	}
 	return w, Reason{}
 }

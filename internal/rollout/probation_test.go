@@ -28,38 +28,38 @@ func restarted(change func(n int, s *Sight)) (all []span) {
 
 func TestWatch(t *testing.T) {
 	well, dead := answer("a", 0, Vitals{Healthy: true}), Sight{Restarts: 5}
-	recalled := answer("a", 0, Vitals{Healthy: true, Recall: "elsewhere"})
-	locked := recalled
+	failedElsewhere := answer("a", 0, Vitals{Healthy: true, WhyRollBack: "elsewhere"})
+	locked := failedElsewhere
 	locked.Reply.Phase = Back
 	for name, c := range map[string]struct {
 		spans []span
 		why   string // "": the version stays
 	}{
-		"dead":                         {[]span{{9, well}, {20, dead}}, "systemd could not start it"},
-		"dead for a moment":            {[]span{{9, well}, {19, dead}, {1, well}, {19, dead}}, ""},
-		"dead after a boot":            {[]span{{21, dead}}, "systemd could not start it"},
-		"dead at the last moment":      {[]span{{980, well}, {20, dead}}, "systemd could not start it"},
-		"dead after the probation":     {[]span{{981, well}, {500, dead}}, ""},
-		"systemd has given up":         {[]span{{21, Sight{GaveUp: true}}}, "systemd could not start it"},
-		"slow":                         {[]span{{9, well}, {74, Sight{}}}, ""},
-		"hung":                         {[]span{{9, well}, {75, Sight{}}}, "did not answer for 1m15s"},
-		"dead on a full card":          {[]span{{500, Sight{Restarts: 5, Excused: true}}, {30, dead}}, ""},
-		"dead with new settings":       {[]span{{1, answer("a", 0, Vitals{Excused: true})}, {200, dead}}, ""},
-		"dead without them too":        {[]span{{1, answer("a", 0, Vitals{Excused: true})}, {300, dead}}, "not answer"},
-		"no quorum":                    {[]span{{900, answer("a", 0, Vitals{})}}, ""},
-		"three crashes":                {restarted(func(int, *Sight) {}), "crashed 3 times"},
-		"two crashes":                  {restarted(func(int, *Sight) {})[:3], ""},
-		"systemctl restart":            {restarted(func(_ int, s *Sight) { s.Restarts = 0 }), ""},
-		"announced restarts":           {restarted(func(n int, s *Sight) { s.Announced = t0.AddDate(0, 0, n) }), ""},
-		"crashes with new settings":    {restarted(func(n int, s *Sight) { s.Reply.Vitals.Excused = n < 3 }), ""},
-		"crashes of the old agent":     {restarted(func(_ int, s *Sight) { s.Reply.Version = "1" }), ""},
-		"crashes of etcd":              {[]span{{9, well}, {1, answer("a", 0, Vitals{Crashes: 3})}}, "crashed 3 times"},
-		"a crash of etcd counts once":  {[]span{{9, well}, {9, answer("a", 0, Vitals{Crashes: 2})}}, ""},
-		"recalled, without the lock":   {[]span{{900, recalled}}, ""},
-		"recalled, with the lock":      {[]span{{1, locked}}, "elsewhere"},
-		"recalled, and not healthy":    {[]span{{31, answer("a", 0, Vitals{Recall: "elsewhere"})}}, "elsewhere"},
-		"recalled after the probation": {[]span{{1000, well}, {9, locked}}, ""},
-		"converted data":               {[]span{{1, answer("a", 0, Vitals{Converted: true})}, {500, dead}}, ""},
+		"dead":                                 {[]span{{9, well}, {20, dead}}, "systemd could not start it"},
+		"dead for a moment":                    {[]span{{9, well}, {19, dead}, {1, well}, {19, dead}}, ""},
+		"dead after a boot":                    {[]span{{21, dead}}, "systemd could not start it"},
+		"dead at the last moment":              {[]span{{980, well}, {20, dead}}, "systemd could not start it"},
+		"dead after the probation":             {[]span{{981, well}, {500, dead}}, ""},
+		"systemd has given up":                 {[]span{{21, Sight{GaveUp: true}}}, "systemd could not start it"},
+		"slow":                                 {[]span{{9, well}, {74, Sight{}}}, ""},
+		"hung":                                 {[]span{{9, well}, {75, Sight{}}}, "did not answer for 1m15s"},
+		"dead on a full card":                  {[]span{{500, Sight{Restarts: 5, Excused: true}}, {30, dead}}, ""},
+		"dead with new settings":               {[]span{{1, answer("a", 0, Vitals{Excused: true})}, {200, dead}}, ""},
+		"dead without them too":                {[]span{{1, answer("a", 0, Vitals{Excused: true})}, {300, dead}}, "not answer"},
+		"no quorum":                            {[]span{{900, answer("a", 0, Vitals{})}}, ""},
+		"three crashes":                        {restarted(func(int, *Sight) {}), "crashed 3 times"},
+		"two crashes":                          {restarted(func(int, *Sight) {})[:3], ""},
+		"systemctl restart":                    {restarted(func(_ int, s *Sight) { s.Restarts = 0 }), ""},
+		"announced restarts":                   {restarted(func(n int, s *Sight) { s.Announced = t0.AddDate(0, 0, n) }), ""},
+		"crashes with new settings":            {restarted(func(n int, s *Sight) { s.Reply.Vitals.Excused = n < 3 }), ""},
+		"crashes of the old agent":             {restarted(func(_ int, s *Sight) { s.Reply.Version = "1" }), ""},
+		"crashes of etcd":                      {[]span{{9, well}, {1, answer("a", 0, Vitals{Crashes: 3})}}, "crashed 3 times"},
+		"a crash of etcd counts once":          {[]span{{9, well}, {9, answer("a", 0, Vitals{Crashes: 2})}}, ""},
+		"failed elsewhere, without the lock":   {[]span{{900, failedElsewhere}}, ""},
+		"failed elsewhere, with the lock":      {[]span{{1, locked}}, "elsewhere"},
+		"failed elsewhere, and not healthy":    {[]span{{31, answer("a", 0, Vitals{WhyRollBack: "elsewhere"})}}, "elsewhere"},
+		"failed elsewhere after the probation": {[]span{{1000, well}, {9, locked}}, ""},
+		"converted data":                       {[]span{{1, answer("a", 0, Vitals{Converted: true})}, {500, dead}}, ""},
 	} {
 		w, now, why := Watch{Change: upgrade, Left: 1000 * time.Second}, t0, Reason{}
 		for _, s := range c.spans {

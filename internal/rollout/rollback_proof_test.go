@@ -59,12 +59,12 @@ func TestEvidenceOfSeveralReports(t *testing.T) {
 		"one board": {[]report{{"s1", "a", CauseSilent}}, Suspect},
 		"under two names": {[]report{{"pi", "a" + probationSuffix, CauseSilent},
 			{"s1", "a", CauseCrash}}, Suspect},
-		"two boards":             {[]report{{"s1", "a", CauseSilent}, {"s2", "b", CauseCrash}}, Conclusive},
-		"with one name":          {[]report{{"pi", "a", CauseSilent}, {"pi", "b", CauseSilent}}, Conclusive},
-		"a proof":                {[]report{{"s1", "a", CauseSilent}, {"s1", "a", CauseChange}}, Conclusive},
-		"a recall is no second":  {[]report{{"s1", "a", CauseSilent}, {"s2", "b", CauseRecalled}}, Suspect},
-		"nor is a lost cable":    {[]report{{"s1", "a", CauseCluster}, {"s2", "b", CauseSilent}}, Suspect},
-		"two boards on a switch": {[]report{{"s1", "a", CauseCluster}, {"s2", "b", CauseCluster}}, Doubtful},
+		"two boards":              {[]report{{"s1", "a", CauseSilent}, {"s2", "b", CauseCrash}}, Conclusive},
+		"with one name":           {[]report{{"pi", "a", CauseSilent}, {"pi", "b", CauseSilent}}, Conclusive},
+		"a proof":                 {[]report{{"s1", "a", CauseSilent}, {"s1", "a", CauseChange}}, Conclusive},
+		"a follower is no second": {[]report{{"s1", "a", CauseSilent}, {"s2", "b", CauseFailedElsewhere}}, Suspect},
+		"nor is a lost cable":     {[]report{{"s1", "a", CauseCluster}, {"s2", "b", CauseSilent}}, Suspect},
+		"two boards on a switch":  {[]report{{"s1", "a", CauseCluster}, {"s2", "b", CauseCluster}}, Doubtful},
 	} {
 		var j Journal
 		for range 2 { // root repeats its report

@@ -17,7 +17,7 @@ func causeOfStored(why string) Cause {
 	}
 	switch {
 	case begins("it had failed on "):
-		return CauseRecalled
+		return CauseFailedElsewhere
 	case begins("dpkg", "the installation was interrupted", "after its restart the agent runs version "),
 		has(" was installed during the check"):
 		return CauseInstall

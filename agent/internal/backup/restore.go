@@ -28,7 +28,7 @@ func (s *Service) Restore(ctx context.Context, how control.Restoring,
 // RestoreResumably is Restore that stores its plan, so that Resume can finish it.
 func (s *Service) RestoreResumably(ctx context.Context, how control.Restoring, report func(control.Difference) error,
 	rest snapshots.Unfinished) (control.Restored, error) {
-	r, size := snapshots.Restoring{Request: how, Tell: report, Unfinished: rest}, s.DataSizeOf(how.Snapshot())
+	r, size := snapshots.RestoreJob{Request: how, Tell: report, Unfinished: rest}, s.DataSizeOf(how.Snapshot())
 	archived, err := s.dir.Archive().Entries()
 	if err != nil {
 		return control.Restored{}, err
@@ -82,7 +82,7 @@ func (s *Service) logRestore(source string, done control.Restored, err error) {
 // changes nothing.
 func (s *Service) Salvage(ctx context.Context, outside control.Outside, packed io.Reader,
 	report func(control.Difference) error) (control.Restored, error) {
-	return s.compare(ctx, snapshots.Restoring{
+	return s.compare(ctx, snapshots.RestoreJob{
 		Request: control.Restoring{From: outside.Path, Prefix: outside.Prefix, After: outside.After, Check: true},
 		Packed:  packed, Size: outside.Size, Tell: report}, outside.Size)
 }
@@ -114,7 +114,7 @@ func (s *Service) source(cfg Config, rate int) snapshots.Source {
 }
 
 // compare compares an old database of size bytes with the cluster, and applies the changes that r asks for.
-func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64) (control.Restored, error) {
+func (s *Service) compare(ctx context.Context, r snapshots.RestoreJob, size int64) (control.Restored, error) {
 	cfg := s.currentConfig()
 	if len(cfg.Target.Endpoints) == 0 {
 		return control.Restored{}, problem.RestoreNeedsCluster.Remedy().For(errors.New("cannot reach any etcd member"))

@@ -95,8 +95,8 @@ func (w *World) watchProbation(b *board) {
 		sight.Excused = in.restarts == 0 // the fault Kill stands for a service that was stopped
 	}
 	sight.Restarts = in.restarts
-	if recall := sight.Reply.Vitals.Recall; recall != "" && w.rolling.trigger.Other == boardFails {
-		w.broke(fmt.Sprintf("rollout: the fault of one board takes %s back: %s", b.name(), recall))
+	if why := sight.Reply.Vitals.WhyRollBack; why != "" && w.rolling.trigger.Other == boardFails {
+		w.broke(fmt.Sprintf("rollout: the fault of one board takes %s back: %s", b.name(), why))
 	}
 	var reason rollout.Reason
 	if in.watch, reason = w.rolling.see(in.watch, w.time(), sight); reason.Why == "" {
@@ -104,7 +104,7 @@ func (w *World) watchProbation(b *board) {
 	}
 	why := reason.Why
 	w.say("%s: root takes the package back: %s", b.name(), why)
-	if w.rolling.harm == harmless && sight.Reply.Vitals.Recall == "" && sight.Reply.Phase != rollout.Back &&
+	if w.rolling.harm == harmless && sight.Reply.Vitals.WhyRollBack == "" && sight.Reply.Phase != rollout.Back &&
 		!w.isFaulty(b) {
 		w.broke(fmt.Sprintf("rollout: a harmless package fails its probation on %s: %s", b.name(), why))
 	}

@@ -61,7 +61,7 @@ func TestProbationChecksCanFail(t *testing.T) {
 			}}, "the fault of one board takes"},
 		"the first voter does not lead": {dies(0, asLeader, 0),
 			deciding(func(f *decision.Facts) { f.State.SteppedDown = f.State.Now }), "stops the cluster for over 10s"},
-		"no board is recalled": {dies(1, asVoter, 0),
+		"no other board rolls back": {dies(1, asVoter, 0),
 			deciding(func(f *decision.Facts) { f.Watch = rollout.Request{} }), "runs with the change: true"},
 		"boards that are gone do not count": {dies(1, asStandby, 20*time.Second), deciding(func(f *decision.Facts) {
 			f.State.Peers = slices.DeleteFunc(slices.Clone(f.State.Peers), func(p bootstrap.Peer) bool { return !p.Alive })

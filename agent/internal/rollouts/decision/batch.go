@@ -158,7 +158,7 @@ func (f Facts) names(ids []string) string {
 // mayJoin reports whether this board can begin the change of a host's note now.
 func (f Facts) mayJoin(n Note) bool {
 	change, attempt := f.nextChange()
-	if rollout.IsRecall(attempt) {
+	if rollout.IsRollbackAttempt(attempt) {
 		return false
 	}
 	fits := change.Kind != rollout.Settings || f.Fit.Edition == change.ID && f.Fit.Problem == "" && !f.Fit.Unchanged

@@ -116,7 +116,7 @@ func (f Facts) unguarded() rollout.Result {
 	if t.Change.Kind != rollout.Package || !f.abandoned() || !f.Lock.notHeldBy(f.coveringHolder(), s.Now) {
 		return ""
 	}
-	if t.Phase == rollout.Back && !t.Undone && rollout.IsRecall(t.Attempt) {
+	if t.Phase == rollout.Back && !t.Undone && rollout.IsRollbackAttempt(t.Attempt) {
 		return rollout.ResultWithdrawn
 	}
 	return map[rollout.Phase]rollout.Result{rollout.Changing: rollout.ResultWithdrawn,
@@ -240,8 +240,8 @@ func (f Facts) begin(t rollout.Trial, claimed bool) Decision {
 	if t.Company = f.hasCompany(); t.Change.Kind == rollout.Settings {
 		t.Phase, t.Overlay = rollout.Changing, f.desiredOverlay()
 	}
-	if rollout.IsRecall(t.Attempt) {
-		t = t.Failed(rollout.Back, f.recallReason(t.Change.To))
+	if rollout.IsRollbackAttempt(t.Attempt) {
+		t = t.Failed(rollout.Back, f.rollbackReason(t.Change.To))
 	}
 	r.Trial = t
 	return Decision{Store: &r, Step: rollout.StepChanging}
@@ -337,8 +337,8 @@ func checking(f Facts) Decision {
 		return f.pass()
 	case t.Phase == rollout.Passed:
 		return Decision{Step: rollout.StepChecking, Why: "the health check has passed with " + t.Change.String()}
-	case t.Change.Kind == rollout.Package && f.recallOf(t.Change.To) != "":
-		return f.fail(f.recallReason(t.Change.To))
+	case t.Change.Kind == rollout.Package && f.whyRollBack(t.Change.To) != "":
+		return f.fail(f.rollbackReason(t.Change.To))
 	case f.lasts(f.Timers.Healthy, t.Gate.HealthyFor) && (!f.mustLead() || f.Timers.led >= t.Gate.HealthyFor):
 		if t.Change.Kind == rollout.Package {
 			return f.enter(rollout.Passed, "")
@@ -402,7 +402,7 @@ func (f Facts) halted(why string) Decision {
 		d.Store.Trial.Why = why
 		return d
 	}
-	if change, attempt := f.nextChange(); attempt != "" && attempt != r.Trial.Attempt && !rollout.IsRecall(attempt) {
+	if change, attempt := f.nextChange(); attempt != "" && attempt != r.Trial.Attempt && !rollout.IsRollbackAttempt(attempt) {
 		if d := f.obstacle(change); d.Why != "" || !f.Lock.heldBy(f.coveringHolder(), s.Now) {
 			return Decision{Step: rollout.StepHalted, Why: cmp.Or(d.Why, why), Hint: d.Hint}
 		}

@@ -127,7 +127,7 @@ func (f Facts) nextChange() (c rollout.Change, attempt string) {
 		(r.Attempt != f.Record.Last.Attempt || f.Record.Last.Result == rollout.ResultWithdrawn) {
 		return r.Change, r.Attempt
 	}
-	if f.recalled() {
+	if f.wantsRollback() {
 		return f.Watch.Change, f.Watch.Attempt
 	}
 	if f.Record.Behind() {

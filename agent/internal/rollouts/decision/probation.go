@@ -9,21 +9,21 @@ import (
 	"muster/internal/rollout"
 )
 
-// When a version has failed on one board, the others that have it on probation are recalled. Each takes the lock, and
+// When a version has failed on one board, the others that have it on probation roll back too. Each takes the lock, and
 // its trial begins in phase Back. Root then installs the old package, and that version's agent frees the lock.
 
 const (
-	whyRecalled = "it had failed on "
-	// recallNeeds is how much probation must be left for a recall to begin: root must still be watching when the board
-	// gets the rollout lock.
-	recallNeeds = 2 * rollout.RequestTTL
+	failedElsewherePrefix = "it had failed on "
+	// minProbationLeft is how much probation must be left for a rollback to begin: root must still be watching when
+	// the board gets the rollout lock.
+	minProbationLeft = 2 * rollout.RequestTTL
 	// backWithin is how long a board needs at most to notice that its agent is dead, and to go back.
 	backWithin = 3 * time.Minute
 )
 
-// recallOf returns why this board must not keep a version, or "". Short of conclusive evidence, only standbys give up a
+// whyRollBack returns why this board must not keep a version, or "". Short of conclusive evidence, only standbys give up a
 // version that no voter could run: they are there to take a seat.
-func (f Facts) recallOf(version string) string {
+func (f Facts) whyRollBack(version string) string {
 	j := f.Record.Journal
 	if j.Keeps(version) {
 		return ""
@@ -33,7 +33,7 @@ func (f Facts) recallOf(version string) string {
 		switch e := x.Against(version); {
 		case j.Outweighed(x):
 		case conclusive && e >= rollout.Suspect, e == rollout.Doubtful && f.votes(x.Board) && f.noMemberRuns(version):
-			return whyRecalled + x.Board + ": " + x.NamedWhy()
+			return failedElsewherePrefix + x.Board + ": " + x.NamedWhy()
 		}
 	}
 	return ""
@@ -46,8 +46,8 @@ func (f Facts) votes(name string) bool {
 	})
 }
 
-func (f Facts) recallReason(version string) rollout.Reason {
-	return rollout.Reason{Cause: rollout.CauseRecalled, Why: f.recallOf(version)}
+func (f Facts) rollbackReason(version string) rollout.Reason {
+	return rollout.Reason{Cause: rollout.CauseFailedElsewhere, Why: f.whyRollBack(version)}
 }
 
 // noMemberRuns reports whether all members are on other boards, which are known to run other versions.
@@ -59,13 +59,13 @@ func (f Facts) noMemberRuns(version string) bool {
 	})
 }
 
-// Resumed returns the journal after the owner's request to resume. If that frees the lock in the middle of a recall,
+// Resumed returns the journal after the owner's request to resume. If that frees the lock in the middle of a rollback,
 // the failure stays, so that the next board goes back.
 func (f Facts) Resumed() rollout.Journal {
 	j := f.Record.Journal.Resumed()
 	for _, x := range f.Record.Journal.Failures {
 		if f.Lock.Holder != 0 && x.Against(x.To) != rollout.NoEvidence && !f.Record.Journal.Keeps(x.To) &&
-			(f.recalled() && f.Version == x.To ||
+			(f.wantsRollback() && f.Version == x.To ||
 				slices.ContainsFunc(f.peers(), func(p peer) bool {
 					return p.Alive && p.runs(x.To) && p.Kind == rollout.Package && p.Step.Queued()
 				})) {
@@ -86,9 +86,9 @@ func (f Facts) Reported(r rollout.Request) rollout.Journal {
 // onProbation reports whether root watches the running version.
 func (f Facts) onProbation() bool { return f.Watch.Left > 0 && f.Watch.Change.To == f.Version }
 
-// recalled reports whether this board should request the rollout lock in order to roll back.
-func (f Facts) recalled() bool {
-	return f.onProbation() && f.Watch.Left >= recallNeeds && f.recallOf(f.Version) != "" &&
+// wantsRollback reports whether this board should request the rollout lock in order to roll back.
+func (f Facts) wantsRollback() bool {
+	return f.onProbation() && f.Watch.Left >= minProbationLeft && f.whyRollBack(f.Version) != "" &&
 		!f.converted(f.Watch.OldEtcd)
 }
 
@@ -108,7 +108,7 @@ func (f Facts) vitals(watch rollout.Request) rollout.Vitals {
 		Excused: s.Disk.Unwritable != bootstrap.FaultNone || s.Disk.Hangs ||
 			t.Change.Kind == rollout.Settings && (t.Phase == rollout.Changing || t.Phase == rollout.Checking ||
 				t.Phase == rollout.Back && !t.Undone),
-		Recall: f.recallOf(watch.Change.To), Converted: f.converted(watch.OldEtcd)}
+		WhyRollBack: f.whyRollBack(watch.Change.To), Converted: f.converted(watch.OldEtcd)}
 }
 
 // packageAtHand returns the version that this board waits for, tries or has on probation; else "".
@@ -192,7 +192,7 @@ func (f Facts) probationState() *rollout.ProbationState {
 
 // keptVersion reports a board that stays on a version that has failed elsewhere.
 func (f Facts) keptVersion() problem.Problem {
-	if f.recallOf(f.Version) == "" || f.onProbation() || f.Record.Trial.Phase != "" ||
+	if f.whyRollBack(f.Version) == "" || f.onProbation() || f.Record.Trial.Phase != "" ||
 		!f.lasts(f.Started, rollout.RequestTTL) || f.Request.Stage != "" {
 		return problem.Problem{}
 	}

@@ -37,7 +37,7 @@ func showsPackage(step rollout.Step, id string) edit {
 	}
 }
 
-func TestRecall(t *testing.T) {
+func TestOtherBoardsRollBack(t *testing.T) {
 	died := failedBecause("it crashed 3 times")
 	cutOff := failedFor(Decide(given("s2", holds(rollout.Checking, upgrade), noQuorum,
 		after(time.Hour))).Store.Trial.Reason())
@@ -144,7 +144,7 @@ func TestOnlySettingsInForceExcuseACrash(t *testing.T) {
 	}
 }
 
-func TestFreeingTheLockKeepsARecall(t *testing.T) {
+func TestFreeingTheLockKeepsARollback(t *testing.T) {
 	for kept, lock := range map[bool]edit{true: heldBy("s1"), false: all()} {
 		f := given("v1", failedBecause("it crashed 3 times"), upgraded("v2"), showsPackage(rollout.StepWaiting, "v2"), off("s1"),
 			lock)

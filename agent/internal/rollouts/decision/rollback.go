@@ -31,12 +31,12 @@ func (f Facts) owesProof() bool {
 // pendingRollbacks returns the versions that some boards still have to roll back.
 func (f Facts) pendingRollbacks() (versions []string) {
 	for _, x := range f.Record.Journal.Failures {
-		here := f.Version == x.To && f.recalled() && f.Record.Trial.Phase != rollout.Back
+		here := f.Version == x.To && f.wantsRollback() && f.Record.Trial.Phase != rollout.Back
 		// A board shows the tag of its own version while that is on probation.
 		elsewhere := slices.ContainsFunc(f.peers(), func(p peer) bool {
 			return p.runs(x.To) && p.Package == rollout.VersionTag(x.To) && p.Step != rollout.StepBack
 		})
-		if (here || elsewhere) && f.recallOf(x.To) != "" && !slices.Contains(versions, x.To) {
+		if (here || elsewhere) && f.whyRollBack(x.To) != "" && !slices.Contains(versions, x.To) {
 			versions = append(versions, x.To)
 		}
 	}

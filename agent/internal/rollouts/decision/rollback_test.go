@@ -89,7 +89,7 @@ func TestTheOwnerStopsAWayBack(t *testing.T) {
 		}
 		next := given("v3", watched(time.Hour), journal(j))
 		if _, forbidden := j.Failure(upgrade); !forbidden || Decide(next).Store != nil ||
-			next.vitals(next.Watch).Recall != "" {
+			next.vitals(next.Watch).WhyRollBack != "" {
 			t.Errorf("%s: the version is forbidden: %v; a board decides %+v", name, forbidden, Decide(next))
 		}
 	}
@@ -99,12 +99,12 @@ func TestTheOwnerStopsAWayBack(t *testing.T) {
 	}
 }
 
-// The board that has begun reports its recall again once the owner has cleared the failures.
+// The board that has begun reports its rollback again once the owner has cleared the failures.
 func TestAResumeEndsAWayBack(t *testing.T) {
 	f := given("v1", holds(rollout.Back, upgrade), watched(time.Hour))
 	f.Record.Trial = f.Record.Trial.Failed(rollout.Back,
-		given("v1", reported("s2", rollout.CauseChange)).recallReason(upgrade.To))
-	if next := given("v2", watched(time.Hour), journal(Decide(f).Store.Journal)); next.recalled() {
+		given("v1", reported("s2", rollout.CauseChange)).rollbackReason(upgrade.To))
+	if next := given("v2", watched(time.Hour), journal(Decide(f).Store.Journal)); next.wantsRollback() {
 		t.Error("the next board goes back")
 	}
 }

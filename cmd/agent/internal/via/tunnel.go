@@ -96,7 +96,7 @@ func (t *Tunnel) current() (*master, error) {
 	if t.closed {
 		return nil, net.ErrClosed
 	}
-	if !first && !t.takeTurn() {
+	if !first && !t.claimLogin() {
 		return t.master, nil
 	}
 	if first && t.config.Starts != nil {
@@ -106,8 +106,8 @@ func (t *Tunnel) current() (*master, error) {
 	return t.master, nil
 }
 
-// takeTurn reports whether ssh has ended, and the next login is due. The caller then has to start it.
-func (t *Tunnel) takeTurn() bool {
+// claimLogin reports whether ssh has ended, and the next login is due. The caller then has to start it.
+func (t *Tunnel) claimLogin() bool {
 	select {
 	case <-t.master.ended:
 	default:
