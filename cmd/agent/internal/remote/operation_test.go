@@ -83,7 +83,7 @@ func TestAnOlderBoardGetsNoRequest(t *testing.T) {
 	for _, named := range []string{"127.0.34.1", ""} {
 		_, client := l.requesting(named)
 		if err := client.Command(t.Context(), control.Rotate); !errors.Is(err, control.ErrRefused) ||
-			!strings.Contains(err.Error(), "one runs Muster 0.4.0") {
+			!strings.Contains(err.Error(), "one runs Muster 0.5.0") {
 			t.Errorf("--board %q: %v", named, err)
 		}
 		l.stop("two")
