@@ -224,6 +224,25 @@ func TestForked_AStandbyHasTakenTheSeat(t *testing.T) {
 	k.MustHaveArchived(k.holder, 0, "removed")
 }
 
+// TestForked_NotWhereTheWitnessIsRequired: nothing starts until the holder is back, and nothing is lost.
+func TestForked_NotWhereTheWitnessIsRequired(t *testing.T) {
+	testtier.Long(t)
+	p := fleet.ThreeVoters
+	p.WitnessRequired = true
+	k := newFork(t, p)
+	k.holder.PowerCut()
+	k.Start(k.old)
+	k.Start(k.lagging)
+	both := []*boards.Board{k.old, k.lagging}
+	waits := outside.All(outside.HoldsIn("restart"), outside.WaitsFor(k.holder.Hostname))
+	k.Within(fleet.Vouching+fleet.Patience).Await("they hold after the minute", both, waits)
+	k.Throughout("and go on holding", alone, both, waits)
+	k.Start(k.holder)
+	k.Within(fleet.UntilReplaced).Await("whole again", k.Boards(), outside.Settled(3, 0),
+		diagnosis.Lacks("lost-writes", "forked"))
+	k.MustHold(k.lagging, fmt.Sprintf("lost/%04d", lostKeys-1), "value")
+}
+
 // TestForked_NotWhereNoDiskWasOld: two voters start without the third, which has missed nothing but their writes. It
 // returns as the same member. They follow the hint of `heal.witness: required` to start.
 func TestForked_NotWhereNoDiskWasOld(t *testing.T) {
