@@ -1,11 +1,14 @@
 package api
 
 import (
+	"encoding/json"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/events"
 	"muster/agent/internal/peer"
 	"muster/bootstrap"
 )
@@ -42,5 +45,15 @@ func TestReportsNameEveryBoard(t *testing.T) {
 	}
 	if r.Boards[0].Room == nil || *r.Boards[0].Room == 0 {
 		t.Error("this board does not say how much room it has")
+	}
+}
+
+// Without this key, a recovery that a board with 0.6.0 directs would pass over this board's snapshots.
+func TestReportOffersItsSnapshotsToTheOldestRelease(t *testing.T) {
+	s := NewServer(new(peer.Router))
+	s.EventLog = new(events.Log)
+	s.Publish(&View{Dir: t.TempDir()})
+	if sent, err := json.Marshal(s.Report()); err != nil || !strings.Contains(string(sent), `"ranks_sources":true`) {
+		t.Errorf("%s, %v", sent, err)
 	}
 }
