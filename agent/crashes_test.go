@@ -27,7 +27,8 @@ func TestEventsKeepEachStackOfACrashLoopOnce(t *testing.T) {
 		if c.expired {
 			events = nil
 		}
-		output := fmt.Sprintf("panic: no\n\ngoroutine 9 [running]:\n%s()\ncreated by main.serve in goroutine %d\n", c.frame, run)
+		output := fmt.Sprintf("panic: no\n\ngoroutine 9 [running]:\n%s()\n\tmain.go:9\n"+
+			"created by main.serve in goroutine %d\n\tmain.go:3\n", c.frame, run)
 		e := startedEvent("1", crashes.Previous{Ending: c.ending, Output: output, Crashes: run + 1}, events)
 		if (e.Stack != "") != c.hasStack || c.hasStack && !strings.HasPrefix(e.Stack, c.frame) {
 			t.Errorf("run %d has the stack %q", run, e.Stack)

@@ -88,7 +88,7 @@ func (l *Log) continuesPanic(fields map[string]json.RawMessage) bool {
 	if string(fields["level"]) == `"debug"` {
 		return l.etcdPanics
 	}
-	l.etcdPanics = crashBegins.Match(fields["message"])
+	_, l.etcdPanics = BeginsCrash(strings.TrimPrefix(string(fields["message"]), `"`))
 	return false
 }
 

@@ -1,5 +1,6 @@
 // Package bugreport makes the output of `agent report` and `agent logs` safe to share. It keeps the recent log without
-// keys and values, and removes secrets from documents.
+// keys and values, and removes secrets from documents. It is also the only reader of what the Go runtime prints for a
+// crash, of the agent or of etcd.
 //
 // The log is kept in memory, because the service cannot read the systemd journal. etcd logs keys, values and user names
 // in fields that change between its releases, so only fields that are known to be harmless keep their text.

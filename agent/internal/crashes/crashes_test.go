@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"muster/internal/bugreport"
 )
 
 func TestJudge(t *testing.T) {
@@ -99,7 +101,7 @@ func TestEndOfARealProcess(t *testing.T) {
 			!strings.Contains(p.Stack(), want.stack) || strings.Contains(p.Stack(), "cannot use") {
 			t.Errorf("%s: %v, it %s with the stack %q and the output %.300q", how, err, p.Words(), p.Stack(), p.Output)
 		}
-		if len(p.Output) > maxOutput {
+		if len(p.Output) > bugreport.MaxCrash {
 			t.Errorf("%s: %d bytes are kept", how, len(p.Output))
 		}
 		for _, private := range []string{secret, token, "0x"} {

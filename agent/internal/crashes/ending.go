@@ -6,8 +6,9 @@
 package crashes
 
 import (
-	"strings"
 	"time"
+
+	"muster/internal/bugreport"
 )
 
 // Ending is how a run of the agent ended. The values appear in events, as the cause of "started".
@@ -89,7 +90,7 @@ func printed(output string) Previous {
 	if output == "" {
 		return Previous{}
 	}
-	p := Previous{Ending: Panic, Output: redact(output)}
+	p := Previous{Ending: Panic, Output: bugreport.CrashForOwner(output)}
 	if p.signal() != "" {
 		p.Ending = Signal
 	}
@@ -98,10 +99,17 @@ func printed(output string) Previous {
 
 // signal returns the name of the signal that the Go runtime has reported, or "".
 func (p Previous) signal() string {
-	if name, _, _ := strings.Cut(p.Output, ":"); strings.HasPrefix(name, "SIG") {
-		return name
+	name, _ := bugreport.BeginsCrash(p.Output)
+	return name
+}
+
+// Stack returns the frames of the goroutine that panicked, or "".
+func (p Previous) Stack() string {
+	var stack bugreport.Stack
+	if p.Ending == Panic {
+		stack.Add(p.Output)
 	}
-	return ""
+	return stack.String()
 }
 
 // Crashed reports whether the previous run ended in a crash.

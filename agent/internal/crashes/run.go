@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"muster/agent/internal/wake"
+	"muster/internal/bugreport"
 	"muster/internal/linux"
 	"muster/internal/problem"
 	"muster/internal/wholefile"
@@ -79,7 +80,7 @@ func (r Run) output(name string) (text string, found bool) {
 		return "", false
 	}
 	defer f.Close()
-	output, _ := io.ReadAll(io.LimitReader(f, 2*maxOutput)) // a part is better than nothing
+	output, _ := io.ReadAll(io.LimitReader(f, 2*bugreport.MaxCrash)) // a part is better than nothing
 	return string(output), true
 }
 

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"muster/internal/bugreport"
 )
 
 // maxLine is the length in bytes at which a child's log line is truncated.
@@ -40,7 +42,7 @@ type Filter struct {
 	words      string // the last line at level warn or above
 	exitReason string // the reason for the exit, from the child or the Go runtime
 	crashed    bool   // exitReason comes from the Go runtime
-	stack      stack  // of a crash
+	stack      bugreport.Stack
 	told       repeats
 }
 
@@ -58,8 +60,7 @@ func (r *Filter) ChildLevel() string {
 // Line handles one line of standard error: JSON from etcd, written by bridge, or plain text such as the Go runtime's
 // crash report.
 func (r *Filter) Line(b []byte) {
-	b = bytes.TrimSpace(b)
-	if len(b) == 0 {
+	if len(bytes.TrimSpace(b)) == 0 {
 		return
 	}
 	fields := map[string]any{}
@@ -93,11 +94,11 @@ func (r *Filter) Line(b []byte) {
 
 // text forwards plain text. Of a crash report it logs the first line as an error and the stacks at debug level;
 // the one that matters follows when the child has ended.
-func (r *Filter) text(s string) {
+func (r *Filter) text(line string) {
 	r.mu.Lock()
-	r.stack.read(s)
-	crash := strings.HasPrefix(s, "panic:") || strings.HasPrefix(s, "fatal error:") ||
-		strings.HasPrefix(s, "unexpected fault address") || strings.HasPrefix(s, "SIG")
+	r.stack.Add(line)
+	s := strings.TrimSpace(line)
+	_, crash := bugreport.BeginsCrash(s)
 	if crash && r.exitReason == "" {
 		r.exitReason, r.crashed = s, true
 	}
@@ -125,9 +126,7 @@ func (r *Filter) SetExitReason(why string) {
 func (r *Filter) SetPanic(report string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for line := range strings.Lines(report) {
-		r.stack.read(line)
-	}
+	r.stack.Add(report)
 }
 
 // LogStack logs and returns the stack of the child's panic, if it had one.
