@@ -202,7 +202,7 @@ func TestABoardWithoutALinkBlamesNoOther(t *testing.T) {
 				hints = append(hints, Decide(s).Hint.String())
 			}
 			for _, hint := range hints {
-				if hint != "this board is disconnected from the network, though the other boards may still be working: no link on eth0; check the cable" {
+				if hint != "the board is disconnected from the network, though the other boards may still be working: no link on eth0; check the cable" {
 					t.Errorf("%s, on a %s: %q", name, from, hint)
 				}
 			}

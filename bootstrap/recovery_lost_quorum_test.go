@@ -54,7 +54,7 @@ func TestLostQuorumNamesItsCause(t *testing.T) {
 			s.Unresponsive, s.peer("c").Alive = []string{"b"}, false
 		}}, "no leader for 1m0s: b stopped responding", "power on the other voters", []string{"b", "c"}},
 		{"nothing is known to be wrong", nil, "no leader",
-			"a peer port is blocked or this board's network link is down", nil},
+			"a peer port is blocked or the board's network link is down", nil},
 		{"two live on with other disks", []edit{replaced("b"), replaced("c")},
 			"permanently lost quorum: of its 3 voters, b and c came back without data",
 			"the newest remaining data",

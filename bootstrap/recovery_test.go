@@ -37,7 +37,7 @@ func TestRecoverRefusal(t *testing.T) {
 			s.peer("c").Since = t0
 		}}, "a moment ago"},
 		"this board's cable is dead": {[]edit{off("b"), off("c"), func(s *State) { s.Self.Lacks = "no link" }},
-			"would lack; this board is disconnected from the network, though the other boards may still be working"},
+			"would lack; the board is disconnected from the network, though the other boards may still be working"},
 		"one answers multicast": {[]edit{off("b"), off("c"), func(s *State) {
 			s.Beacons = []Beacon{{Board: "b", Name: "b", Seen: t0}}
 		}}, "would lack; multicast discovery shows that b is running"},

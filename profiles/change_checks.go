@@ -82,8 +82,13 @@ func newFlaws(p *Profile, boards []settings.Board) (all []settings.Objection) {
 	return all
 }
 
+// Caution is what is probably a mistake in the value of a key.
+type Caution struct{ Key, Text string }
+
+func (c Caution) String() string { return c.Key + ": " + c.Text }
+
 // Cautions returns what is probably a mistake in the values that p changes. voters is how many the cluster has.
-func (p *Profile) Cautions(boards []settings.Board, voters int) (all []string) {
+func (p *Profile) Cautions(boards []settings.Board, voters int) (all []Caution) {
 	lists := map[string][]string{"never_vote": p.NeverVote, "voters_prefer": p.VotersPrefer}
 	for _, z := range p.Zones {
 		lists["zones"] = append(lists["zones"], z.Boards...)
@@ -91,15 +96,15 @@ func (p *Profile) Cautions(boards []settings.Board, voters int) (all []string) {
 	for _, d := range p.Settings().Differences(boards) {
 		for _, name := range lists[d.Key] {
 			if !slices.ContainsFunc(boards, func(b settings.Board) bool { return Names([]string{name}, b.Host, b.ID) }) {
-				all = append(all, fmt.Sprintf("%s: %q does not match any online board. Check its spelling", d.Key, name))
+				all = append(all, Caution{d.Key, fmt.Sprintf("%q does not match any online board. Check its spelling", name)})
 			}
 		}
 		if d.Key == "zones" {
 			all = append(all, p.zoneCautions(boards)...)
 		}
 		if d.Key == "voters" && p.Voters < min(voters, 3) {
-			all = append(all, "voters: Muster does not shrink a cluster below three voters automatically. To have "+
-				"fewer, run `agent leave` on the voters that you want to remove")
+			all = append(all, Caution{d.Key, "Muster does not shrink a cluster below three voters automatically. To " +
+				"have fewer, run `agent leave` on the voters that you want to remove"})
 		}
 	}
 	return all

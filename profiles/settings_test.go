@@ -197,7 +197,10 @@ func TestCautions(t *testing.T) {
 		now := parse(tt.now).Settings()
 		boards := []settings.Board{{ID: "id1", Host: "pi1", Values: now},
 			{ID: "id2", Name: "pi2", Host: "pi2", Values: now}}
-		got := strings.Join(parse(tt.next).Cautions(boards, 3), "\n")
+		var got string
+		for _, caution := range parse(tt.next).Cautions(boards, 3) {
+			got += caution.String() + "\n"
+		}
 		if (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
 		}

@@ -83,7 +83,7 @@ func yamlZones(zones []Zone) string {
 }
 
 // zoneCautions names the boards that are in no zone, or that several zones match.
-func (p *Profile) zoneCautions(boards []settings.Board) (all []string) {
+func (p *Profile) zoneCautions(boards []settings.Board) (all []Caution) {
 	var outside []string
 	contested := make([][]string, len(p.Zones))
 	for _, b := range boards {
@@ -97,12 +97,13 @@ func (p *Profile) zoneCautions(boards []settings.Board) (all []string) {
 	}
 	for i, names := range contested {
 		if names != nil {
-			all = append(all, "zones: several zones match "+settings.Some(names)+", so zone "+p.Zones[i].Name+" is "+
-				"used. To choose another zone, list the board by its exact name only there")
+			all = append(all, Caution{"zones", "several zones match " + settings.Some(names) + ", so zone " + p.Zones[i].Name +
+				" is used. To choose another zone, list the board by its exact name only there"})
 		}
 	}
 	if outside != nil && p.Zones != nil {
-		all = append(all, "zones: no zone includes "+settings.Some(outside)+". Boards without a zone together form one extra zone")
+		all = append(all, Caution{"zones", "no zone includes " + settings.Some(outside) +
+			". Boards without a zone together form one extra zone"})
 	}
 	return all
 }

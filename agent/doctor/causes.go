@@ -99,7 +99,7 @@ func ownWords(boards []*board) (all causes) {
 	}) {
 		r, names := group[0].report, namesOf(group)
 		x := FindingAt(names, problem.NeedsHelp(r.State,
-			attributed(names, join(names)+agree(names, " has a problem: ", " have a problem: "), r.Why), r.Remedy()))
+			join(names)+agree(names, " has a problem: ", " have a problem: ")+r.Why, r.Remedy()))
 		speakers := group
 		if x.quotes = true; isOfCluster(r.State) {
 			speakers = group[:1] // what suits this board may harm another

@@ -325,7 +325,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.stop(control.Dropped, 2, 3, 4, 5, 6)
 			w.warn("address/gone", "this board is cut off: its address is gone; check DHCP", 1)
 			w.report(1).Warnings[0].Remedy.Cause = problem.AddressAstray.Code
-		}, []string{"broken address/gone [pi-1] pi-1 is cut off: its address is gone"}, "check DHCP"},
+		}, []string{"broken address/gone [pi-1] pi-1: this board is cut off: its address is gone"}, "check DHCP"},
 		{"the asker was expelled", func(w *world) {
 			w.stop(control.Passed, 2, 3, 4, 5, 6)
 			w.needs(1, "late")

@@ -18,7 +18,7 @@ type Finding struct {
 	// Boards have the cause, by name. It is empty if the finding is about the whole fleet.
 	Boards   []string
 	BoardIDs []string // the IDs of Boards
-	// Speaker is the name of the board that "this board" means in the texts; "": several boards.
+	// Speaker is the name of the board whose words the finding has; "": several boards.
 	Speaker string
 
 	relays bool // a board has chosen the steps, and has said where to take them if it knows

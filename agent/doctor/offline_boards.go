@@ -11,7 +11,6 @@ import (
 	"muster/internal/blame"
 	"muster/internal/problem"
 	"muster/internal/quote"
-	"muster/internal/wording"
 )
 
 // absence is why a board has not answered.
@@ -99,11 +98,9 @@ func isolated(f fleet, known causes) causes {
 		known[i].out, known[i].hides = f.boards, f.boards
 		return nil
 	case isDown:
-		p = problem.GossipDown.Found(wording.NameBoard(down.Fault, b.Name)).
-			Because(down.Remedy)
+		p = problem.GossipDown.Found(b.Name + ": " + down.Fault).Because(down.Remedy)
 	case isAstray:
-		p = problem.AddressGoneCheck.Found(wording.NameBoard(astray.Fault, b.Name)).
-			Because(astray.Remedy)
+		p = problem.AddressGoneCheck.Found(b.Name + ": " + astray.Fault).Because(astray.Remedy)
 	case b.connectivity != nil && b.connectivity.NoAddress, b.connectivity == nil && b.warns("address/gone"):
 		p = problem.AddressGoneCheck.Found(b.Name + " has lost its IP address " + b.Address + " and cannot reach any " +
 			"other board")

@@ -102,7 +102,7 @@ func lostQuorumFinding(f fleet, leaderless []*board) Finding {
 		remedy := problem.Remedy{Steps: b.report.Remedy().Steps}
 		if b != f.asker && f.outage != nil {
 			clue := part(f.outage, problem.Clue)
-			remedy = problem.Remedy{Steps: namedSteps(clue.Steps, f.asker.Name)}.Then(remedy)
+			remedy = problem.Remedy{Steps: clue.Steps}.Then(remedy)
 		}
 		p := problem.QuorumLost.Found(fmt.Sprintf("%s. %s reports: %s", stopped, b.Name, b.report.Why)).Because(remedy)
 		return FindingAt(namesOf(leaderless), p).from(b)

@@ -66,10 +66,7 @@ func mismatches(r control.Reports) map[string]mismatch {
 			if len(keys) > 0 && !listed && settings.Compared(keys[0]) {
 				// The other board is silent.
 				if own.Speaker, own.relays = b.Name, true; len(r.Boards) > 1 || r.Status == nil {
-					own.Fault = attributed([]string{b.Name}, b.Name+": ", own.Fault)
-				}
-				if b.Board != r.Boards[0].Board {
-					own.Remedy.Steps = namedSteps(own.Remedy.Steps, b.Name)
+					own.Fault = b.Name + ": " + own.Fault
 				}
 				byKey[keys[0]] = mismatch{Finding: own}
 			}

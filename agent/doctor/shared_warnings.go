@@ -5,7 +5,6 @@ import (
 
 	"muster/agent/control"
 	"muster/internal/problem"
-	"muster/internal/wording"
 )
 
 // withShared adds the warnings that boards without a report share through gossip. Each kind is listed once for each
@@ -59,9 +58,7 @@ func sharedFinding(group []*board) Finding {
 	var remedy problem.Remedy
 	switch kind := problem.Lookup(problem.Warning, w.ID); {
 	case kind != nil:
-		if fault = wording.NameBoard(kind.Brief, names[0]); fault == kind.Brief {
-			fault = names[0] + " reports that " + kind.Brief
-		}
+		fault = kind.BriefOn(names[0])
 		if !slices.ContainsFunc(group, func(b *board) bool { return b.seen.Warning.Specific }) {
 			remedy = kind.Usual()
 		}

@@ -60,7 +60,7 @@ func commonFinding(f fleet, group []boardWarning, reporting int) Finding {
 	// These name their boards, and the others are only witnesses.
 	if !f.unasked && !slices.Contains([]string{problem.Flapping.ID, problem.ApplicationDown.ID, problem.ApplicationFailing.ID}, w.ID) &&
 		!(w.Scope == problem.OfCluster && problem.OfPostgreSQL(w.ID)) {
-		entry.Fault = attributed(names, who+": ", entry.Fault)
+		entry.Fault = who + ": " + entry.Fault
 	}
 	return entry.from(speakers...)
 }

@@ -93,8 +93,8 @@ func TestPrivateIsWordedForALaptop(t *testing.T) {
 	warn(&r.Status, "disk/slow", "this board is slow", problem.Hint("run `agent doctor`"))
 	at := private(t, r, nil)
 	_, text := fetch(t, at, "GET", "", at.Path)
-	for part, want := range map[string]bool{"<dt>Reported by</dt><dd>pi-1": true, "pi-1 is slow": true,
-		"agent doctor --profile lab.yaml": true, "his board": false, `="/`: false} {
+	for part, want := range map[string]bool{"<dt>Reported by</dt><dd>pi-1": true, "pi-1 reports: No quorum": true,
+		"agent doctor --profile lab.yaml": true, `="/`: false} {
 		if strings.Contains(text, part) != want {
 			t.Errorf("has %q: %t\n%s", part, !want, text)
 		}

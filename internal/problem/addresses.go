@@ -5,14 +5,14 @@ const ownAddresses = "give each board a unique IP address. Look for a static add
 
 // Addresses that are gone or shared.
 var (
-	AddressGone = warning(Kind{ID: "address/gone", Grade: Broken, Brief: "this board has lost its IP address",
+	AddressGone = warning(Kind{ID: "address/gone", Grade: Broken, Brief: "{BOARD} has lost its IP address",
 		Meaning: "this board has lost its IP address and cannot reach the fleet from any other, or traffic to its " +
 			"own subnet is routed elsewhere"})
 	// These two tell the warnings apart. The steps come from the reason why the address is gone.
 	AddressLacking = cause("address/lacking", "")
 	AddressAstray  = cause("address/astray", "")
 	OffNetwork     = cause("address/off-network",
-		"this board is disconnected from the network, though the other boards may still be working: {WHY}")
+		"the board is disconnected from the network, though the other boards may still be working: {WHY}")
 
 	AddressShared = warning(Kind{ID: "address/shared", Grade: Broken, Witness: true,
 		Brief:   "two boards have the same IP address",
@@ -62,7 +62,7 @@ var (
 			"the same DHCP server")
 	AddressLost   = cause("address/lost", "[network] check the network cable and the DHCP server")
 	BarredAddress = cause("address/barred", AddressLost.Advice+
-		". If this board should use {ADDRESS} from now on, set `network.interface: {NAME}` in every board's profile")
+		". If the board should use {ADDRESS} from now on, set `network.interface: {NAME}` in every board's profile")
 	NoLease       = cause("address/no-lease", AddressLost.Advice+", or give the board a static address")
 	LeaseEnded    = cause("address/lease-ended", "check the DHCP server or the router, or give the board a static address")
 	OnlyLinkLocal = cause("address/link-local", "[network] check the DHCP server, or give the board a static "+

@@ -71,10 +71,10 @@ var (
 		Remedy: "the boards compact and defragment the database automatically. You need to act only if this warning " +
 			"persists"})
 	Quota32Bit = warning(Kind{ID: "quota", Grade: Weak,
-		Brief:   "this board's database cannot grow to the quota",
+		Brief:   "{BOARD}'s database cannot grow to the quota",
 		Meaning: "on this 32-bit system the database cannot grow to the size set in `etcd.quota`",
 		Remedy: "this limit applies to the whole cluster, because etcd refuses writes as soon as any member is " +
-			"full. To use the whole quota, install a 64-bit system on this board"})
+			"full. To use the whole quota, install a 64-bit system on the board"})
 
 	LiveDataFills = cause("space/live-data", "current keys fill the quota, so you probably need to act: compaction "+
 		"will not help unless keys were deleted since the last defragmentation")

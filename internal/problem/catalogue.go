@@ -1,6 +1,9 @@
 package problem
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Grade is how grave a problem is.
 type Grade string
@@ -50,6 +53,15 @@ type Kind struct {
 	Witness bool
 
 	template template
+	brief    string // Brief, with the placeholder {BOARD} for the board that has the problem
+}
+
+// BriefOn returns Brief for a reader on another board.
+func (k *Kind) BriefOn(board string) string {
+	if k.brief == k.Brief {
+		return board + " reports that " + k.Brief
+	}
+	return strings.ReplaceAll(k.brief, "{BOARD}", board)
 }
 
 // Shared reports whether a board tells the others of this warning. It does not if they detect the problem themselves:
@@ -91,7 +103,8 @@ func define(class Class, k Kind) *Kind {
 	if k.Class = class; k.Scope == "" {
 		k.Scope = OfBoard
 	}
-	k.template = parseTemplate(k.Remedy)
+	k.template, k.brief = parseTemplate(k.Remedy), k.Brief
+	k.Brief = strings.ReplaceAll(k.brief, "{BOARD}", "this board")
 	kinds, index[kindKey{class, k.ID}] = append(kinds, &k), &k
 	return &k
 }

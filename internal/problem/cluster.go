@@ -42,8 +42,8 @@ var (
 		Remedy: "[there] check the board's power supply and network cable, and run `agent events` there to see what " +
 			"happened. This warning clears {N} minutes after the last dropout"})
 	VotesAnyway = warning(Kind{ID: "never-vote", Grade: Weak,
-		Brief:   "this board is a voter although it is listed under never_vote",
+		Brief:   "{BOARD} is a voter although it is listed under never_vote",
 		Meaning: "the profile lists this board under `never_vote`, but no standby can replace it as a voter",
-		Remedy: "make sure that the fleet has three voters, a standby and the same profile on all boards. This board " +
-			"is then replaced automatically. To keep it as a voter, remove this board from `never_vote`"})
+		Remedy: "make sure that the fleet has three voters, a standby and the same profile on all boards. The board " +
+			"is then replaced automatically. To keep it as a voter, remove the board from `never_vote`"})
 )

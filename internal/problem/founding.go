@@ -20,7 +20,7 @@ var (
 		"[power] power on that board\n[if] if it is permanently lost, restart the agent on all boards")
 	FleetOff = cause("found/fleet-off", "[power] power on the boards that have the cluster's data")
 	// The commands are not quoted, so that no reader offers them as the next thing to run.
-	FleetUnseen = cause("found/fleet-unseen", "connect this board to the same network as the rest of its fleet, and "+
+	FleetUnseen = cause("found/fleet-unseen", "connect the board to the same network as the rest of its fleet, and "+
 		"check that those boards have power\n[last-resort] if the fleet has lost all its SD cards, rebuild the "+
 		"cluster from a backup with `agent recover --from FOLDER`. That can be a USB stick, or a single "+
 		"snapshot file\n[if risky] only if this fleet is new and has never had a cluster, "+
@@ -39,13 +39,13 @@ var (
 		"[if risky] you can also set `boards: {NUMBER}` in every board's profile, but only if the fleet has no other "+
 			"boards")
 	TermsDiffer = cause("found/terms-differ",
-		"the profile on {BOARDS} has a different value for `boards` or `voters` than this board's profile, so "+
+		"the profile on {BOARDS} has a different value for `boards` or `voters` than the reporting board's, so "+
 			"they cannot create a cluster together\nuse the "+
 			"same profile on all boards")
 	SecretDiffers = cause("found/secret-differs",
 		"compare `secret` in the boards' profiles. All boards of a fleet need the same secret")
 	ClusterNameDiffers = cause("found/name-differs", "found boards with a different cluster name on the network: "+
-		"{BOARDS}\n[if] if they should belong to this board's cluster {CLUSTER}, give them the same profile as this "+
+		"{BOARDS}\n[if] if they should belong to the board's cluster {CLUSTER}, give them the same profile as the "+
 		"board")
 	HasLeft = cause("leave/left", "[if console] to have it back, run `agent join --profile FILE`")
 )
@@ -54,14 +54,14 @@ var (
 var (
 	OtherVotersOff    = cause("voters/others-off", "[power] power on the other voters")
 	SecondVoterByHand = cause("voters/second-by-hand", "[if] if that member is meant to join, start its etcd\n[or "+
-		"if] otherwise run `agent recover --gone {MEMBER}` to create a new cluster from this board's data")
+		"if] otherwise run `agent recover --gone {MEMBER}` to create a new cluster from the board's data")
 	StepRetried   = cause("step/retried", "the agent retries automatically")
 	StepNeedsDisk = cause("step/disk", "the agent retries automatically\ncheck whether the disk is full or mounted read-only")
 	Bug           = cause("step/panic", "this is an internal error, so run `agent report` to collect the stack trace "+
 		"for a bug report")
-	StepUnknown       = cause("step/unknown", "install a newer version of Muster on this board to finish this operation")
+	StepUnknown       = cause("step/unknown", "install a newer version of Muster on the board to finish this operation")
 	AgentRestartsSoon = cause("restart/agent", "the agent restarts automatically as soon as that is safe\n[if or] to "+
-		"restart without waiting, run `agent service restart --now`. The cluster may then lose its quorum until this "+
+		"restart without waiting, run `agent service restart --now`. The cluster may then lose its quorum until the "+
 		"board is back")
 	EtcdRestartsSoon = cause("restart/etcd", "etcd restarts automatically as soon as that is safe\nthe cluster keeps "+
 		"running unchanged until then")

@@ -61,6 +61,8 @@ func TestStepsDoNoHarmOnALaptop(t *testing.T) {
 				board = "BOARD"
 			}
 			switch {
+			case strings.Contains(strings.ToLower(text), "this board"):
+				t.Errorf("%s may be read on another computer, so it must not say \"this board\": %s", name, text)
 			case c.Has("--yes"):
 				t.Errorf("%s asks for no confirmation: %s", name, text)
 			case s.Command == "", c.Has("--help"), strings.Contains(text, "agent report --profile"):

@@ -3,7 +3,7 @@ package problem
 // Problems of the profile's lists of boards: never_vote, voters_prefer and zones.
 var (
 	Renamed = warning(Kind{ID: "profile/renamed", Grade: Weak,
-		Brief: "this board was renamed and no longer matches its entry in the profile",
+		Brief: "{BOARD} was renamed and no longer matches its entry in the profile",
 		Meaning: "this board was renamed, and no longer matches its entry in `never_vote`, `voters_prefer` or " +
 			"`zones`. The warning clears when the profile lists it again, or after a day",
 		Remedy: "[if] if you did not intend that, list the board by its ID, {BOARD_ID}, which stays " +

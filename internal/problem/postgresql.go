@@ -90,7 +90,7 @@ var (
 		"until `agent status` lists a synchronous replica")
 
 	DumpOverdue = warning(Kind{ID: "postgresql/dump", Grade: Weak,
-		Brief:   "this board has not saved a dump of PostgreSQL for more than two days",
+		Brief:   "{BOARD} has not saved a dump of PostgreSQL for more than two days",
 		Meaning: "this board has not saved a [dump of PostgreSQL](../recipes/postgresql.md#backups) for more than two days",
 		Remedy:  "run `agent etcdctl get --prefix /cards/postgresql/dumps/` to see every board's last attempt"})
 )

@@ -27,11 +27,11 @@ var (
 	VotersStarting = cause("quorum/voters-starting", "enough voters are online. After a power cut, they wait up to a "+
 		"minute for the other boards before they start etcd\n[if there] if this persists, run `agent explain` on those "+
 		"voters to see why")
-	OwnEtcdDown = cause("quorum/own-etcd", "[if] etcd is not ready on this board. If this persists, run `agent "+
+	OwnEtcdDown = cause("quorum/own-etcd", "[if] etcd is not ready on the board. If this persists, run `agent "+
 		"explain` to see why")
 	HoldersOff = cause("quorum/holders-off", "[power network] power on the boards that have the cluster's data, or "+
 		"check the network between the boards. Muster will not create a second cluster automatically")
-	SeesNobody = cause("quorum/sees-nobody", "[network] this board cannot reach any other board, so check its own "+
+	SeesNobody = cause("quorum/sees-nobody", "[network] the board cannot reach any other board, so check its own "+
 		"network connection first")
 	QuorumSilent = cause("quorum/unanswered", "[power network] check that the voters are powered on, and check the "+
 		"network between the boards")
@@ -45,11 +45,11 @@ var (
 
 	VotersHidden = cause("quorum/gossip", "[clue network] multicast discovery shows that {BOARDS} {IS} running, but "+
 		"gossip traffic does not get through. Open TCP and UDP port {PORT} in every firewall between the boards")
-	HeardNobody = cause("quorum/heard-nobody", "[clue network] this board has not heard from any other board since "+
+	HeardNobody = cause("quorum/heard-nobody", "[clue network] the board has not heard from any other board since "+
 		"its agent started. If the other boards are running, check that TCP and UDP port {PORT} is open between them")
 	VotersForeign = cause("quorum/secret", "[clue] some boards on the network have the same cluster name but a "+
 		"different secret ({BOARDS}). If they have the cluster's data, give all boards the same profile")
-	PerhapsExpelled = cause("quorum/expelled", "[clue] this board may have been expelled, because other boards use a "+
+	PerhapsExpelled = cause("quorum/expelled", "[clue] the board may have been expelled, because other boards use a "+
 		"different secret for this cluster ({BOARDS})")
 	DiskElsewhere = cause("quorum/disk-elsewhere", "[clue there] the disk of a missing board may have been moved to "+
 		"{BOARDS}. Run `agent status` there to see what to do")
@@ -85,7 +85,7 @@ var (
 	VotersNarrow = cause("quorum/mtu", "set the same MTU on all boards and switches. The warning about large packets "+
 		"shows how to find the link with the smaller MTU")
 	VotersDisconnected = cause("quorum/apart", "[if] {ON} of {ALL} voters are online, which is enough for a quorum. If this "+
-		"persists, run `agent doctor` to check whether a peer port is blocked or this board's network link is down")
+		"persists, run `agent doctor` to check whether a peer port is blocked or the board's network link is down")
 	LeaderMissing = cause("quorum/leader", "[if] if this persists, run `agent doctor` to find the cause")
 	HoldersSilent = cause("quorum/holders-silent", "[if] the boards that have the cluster's data are online, but "+
 		"etcd has not responded yet. If this persists, run `agent doctor` to find the cause")
@@ -98,7 +98,7 @@ var (
 		"Any archived data is in the `archive` folder of each board's state directory")
 	RecoverFromRest = cause("quorum/rest", "[or if] otherwise run `agent recover` to create a new cluster from the "+
 		"newest remaining data. Writes that were only on the lost disks will be missing")
-	LogCutShort = cause("quorum/log-cut", "run `agent recover` to create a new cluster from this board's data")
+	LogCutShort = cause("quorum/log-cut", "run `agent recover` to create a new cluster from the board's data")
 	AllDataGone = cause("quorum/all-data-gone", "[if power] if other boards of the fleet are powered off, power them "+
 		"on first, because one may have become a voter and still have the data\n[if] to create a new cluster from a "+
 		"snapshot, find the one with the highest revision in `agent snapshot list`. Snapshots are stored per board, "+
@@ -118,7 +118,7 @@ var (
 var (
 	SeatAwaitsSettings = cause("join/settings", "[if] the board should continue joining automatically. If it does "+
 		"not, run `agent rollout` to see why")
-	SeatAwaitsTwin = cause("join/twin", anotherIdentity+"\nthis board's old etcd member is removed once the "+
+	SeatAwaitsTwin = cause("join/twin", anotherIdentity+"\nthe board's old etcd member is removed once the "+
 		"duplicate has not been seen for {TIME}")
 	SeatAwaitsRemoval = cause("join/former-member", "[if chosen] the leader removes the old member automatically once "+
 		"all other voters respond and a replacement can be added. Run `agent status` on the leader to see what it is "+

@@ -8,17 +8,17 @@ var (
 		"automatically")
 	RestorerOffBehindFence = cause("recover/fenced", "[power network] power on that board, or check the network\n"+
 		"[last-resort] if it is permanently lost, allow writes again with `agent etcdctl alarm disarm`\n"+
-		"[or last-resort] or run `agent recover --from FILE` on this board to restore a snapshot file yourself")
+		"[or last-resort] or run `agent recover --from FILE` to restore a snapshot file yourself")
 	RestorerOff = cause("recover/restorer-off", "[power network] power on that board, or check the network\n"+
-		"[last-resort] if it is permanently lost, run `agent recover --from FILE` on this board with another copy of "+
+		"[last-resort] if it is permanently lost, run `agent recover --from FILE` with another copy of "+
 		"the snapshot, or restart the agent on all boards to continue without restoring the snapshot")
 	RestorerAbsent     = cause("recover/restorer-absent", "[power network] power on that board, or check the network")
 	RestoreFileMissing = cause("recover/file-missing", "[repair] put the snapshot file back next to the profile")
 	RestoreFileBroken  = cause("recover/file-broken", "fix or replace the snapshot file, or remove it to continue "+
 		"without restoring. The agent detects the change automatically")
-	RestoreFileOfAnother = cause("recover/file-of-another", "[there] run `agent status` on that board to see why. "+
+	RestoreFileOfAnother = cause("recover/file-of-another", "[there] check that board's `agent status` to see why. "+
 		"The boards will not create an empty cluster instead")
-	RestoredClusterWaits = cause("recover/cluster-waits", "[there] run `agent status` on that board to see what it "+
+	RestoredClusterWaits = cause("recover/cluster-waits", "[there] check that board's `agent status` to see what it "+
 		"is waiting for")
 	RestoreByHand = cause("recover/by-hand", "[last-resort anywhere] if that snapshot is permanently lost, run "+
 		"`agent recover --from FILE` on any board to restore another one manually\n[if or discard] to start with an "+
@@ -47,7 +47,7 @@ var (
 		"cluster's data")
 	GenerationLater = cause("recover/later-generation", "[if repair] if that cluster is only a test restore of a "+
 		"backup, power off its boards and run the command again\n[or if] otherwise keep the newer cluster, and do not "+
-		"recover from this board's older data. Run `agent explain` to see what this board is waiting for")
+		"recover from the board's older data. Run `agent explain` to see what the board is waiting for")
 )
 
 // Refusals of a recovery from this board's data.
@@ -66,18 +66,18 @@ var (
 // Refusals of a recovery from a snapshot.
 var (
 	OwnDataMissing = cause("recover/own-data-missing", "[repair] put the board's disk back, or mount the file "+
-		"system\n[last-resort] only if the data is permanently lost, run `agent yield` first, so that this board "+
+		"system\n[last-resort] only if the data is permanently lost, run `agent yield` first, so that the board "+
 		"stops waiting for it. Then repeat the recovery")
 	OwnDataUnranked = cause("recover/own-data", "[if] if the cluster had a quorum a moment ago, wait and run the "+
 		"command again\n[if or] only if that data is damaged, first run `agent yield`, which saves its database as a "+
 		"snapshot if it can\n[if] then run `agent recover --check` to see which data is the newest")
 	OtherDataUnranked = cause("recover/other-data", "[if] if the cluster had a quorum a moment ago, wait and run the "+
-		"command again\n[if or there] otherwise run `agent status` on that board to see what is wrong with its data")
+		"command again\n[if or there] otherwise check that board's `agent status` to see what is wrong with its data")
 	OnlyVoterIsOn = cause("recover/only-voter-on", "[there] run `agent status` on {BOARD} to see why it has no quorum\n"+
 		"[last-resort] only if it cannot be repaired, power it off, wait a minute, and run the command again with "+
 		"--gone {NAME}")
 	NoPlaceYet        = cause("recover/no-place", "try again in a moment, or on another board")
-	OtherClusterNewer = cause("recover/other-cluster", "[there repair] check `agent status` on that board. If you do "+
+	OtherClusterNewer = cause("recover/other-cluster", "[there repair] check that board's `agent status`. If you do "+
 		"not need its data, power it off and run the command again")
 	WritesUnknown  = cause("recover/writes-unknown", "try again in a moment")
 	ClusterWritten = cause("recover/written", "[if] add --replace to move the current data to each board's archive "+

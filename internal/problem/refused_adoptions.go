@@ -70,7 +70,7 @@ var (
 	UndoImpossible = cause("adopt/finish",
 		"run `{ADOPT}` to finish the adoption\n[if] if this member's data cannot be repaired, run `agent etcdctl "+
 			"member remove {MEMBER}` on another board\n[if] then repeat the command with --undo, and run `agent join "+
-			"--profile FILE` on this board")
+			"--profile FILE`")
 	EjectInstead = cause("adopt/finished", "[if] to hand an adopted member back to a standalone etcd, run `agent "+
 		"eject`")
 	NothingChanged = cause("order/nothing-changed", "nothing was changed")

@@ -27,10 +27,13 @@ var (
 	HostHasPort    = cause("install/port", "write it as ssh://{HOST}, or set the port in your ssh configuration")
 	HostNamedTwice = cause("install/named-twice",
 		"name each board once. Boards with the same host name are best named by their addresses")
-	HostKeyOfOtherSite = cause("install/host-key", "[if] if a computer on another network has the same address, add "+
-		`the lines "Host NAME", "HostName ADDRESS" and "HostKeyAlias NAME" to ~/.ssh/config, with a new name and this `+
-		"board's address. Then run this command again with that name\n"+
-		"[if or] if the board was flashed again, remove its old key from ~/.ssh/known_hosts, and run this command again")
+	// ssh-keygen runs on the user's own computer, and keeps the former file as FILE.old.
+	HostKeyChanged = cause("install/host-key", "[if] only for a host that you have flashed or replaced since your "+
+		"last login, remove the old key with {COMMANDS}, and run this command again\n"+
+		"[if or] if a computer on another network has the same address, keep its key. Add the lines \"Host NAME\", "+
+		`"HostName ADDRESS" and "HostKeyAlias NAME" to ~/.ssh/config, with a new name, and run this command again with `+
+		"that name\n"+
+		"[if or] otherwise do not log in, because another computer may be answering at that address")
 	HostHasOtherSystem = cause("install/other-system",
 		"Muster's package needs Debian 11, Ubuntu 22.04 or a later system that is based on them")
 	HostRunsEtcd = cause("install/runs-etcd",

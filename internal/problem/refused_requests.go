@@ -3,10 +3,10 @@ package problem
 // Why the agent refuses a request.
 var (
 	DataWithoutState = cause("claim/data-alone",
-		"copy the original board's whole state directory to this board, not just the data directory")
+		"copy the original board's whole state directory to the board, not just the data directory")
 	VotersUnwell = cause("leave/voters-unwell",
 		"try again when `agent members` shows the other voters as healthy")
-	YieldUseless = cause("yield/useless", "run `agent explain` to see what this board is waiting for")
+	YieldUseless = cause("yield/useless", "run `agent explain` to see what the board is waiting for")
 	LeaveInstead = cause("yield/working", "[if] to remove the board from the cluster, run `agent leave`")
 	InAMinute    = cause("order/too-early", "try again in a minute")
 	LeaveThere   = cause("forget/on", "[if there] to remove a running board from the fleet, run `agent leave` on "+
@@ -18,8 +18,8 @@ var (
 	SameCluster      = cause("see/clusters", "run `agent doctor` to check whether all boards are in the same cluster")
 	CertificateNames = cause("see/certificates", "run `agent cert list` to see the names")
 	SetHostname      = cause("name/none", "set one with `agent hostname NAME`")
-	FirstStartsFail  = cause("etcd/first-starts", "find out why the starts fail with `agent logs` on this "+
-		"board, and then remove those directories")
+	FirstStartsFail  = cause("etcd/first-starts", "find out why the starts fail with `agent logs`, "+
+		"and then remove those directories")
 	StatusSaysWhy = cause("see/status", "run `agent status` to see why")
 	SeatHeld      = cause("forget/seated",
 		"wait until a standby has replaced that board (`agent status` shows when)\n[if or] if the board is "+
@@ -60,15 +60,15 @@ var (
 var (
 	OtherFleet = cause("join/other-fleet",
 		"[discard] give the board an empty state directory before it joins another fleet: stop the agent, and move "+
-			"the existing one (normally /var/lib/muster) elsewhere. Keep it, because it holds this board's data and "+
+			"the existing one (normally /var/lib/muster) elsewhere. Keep it, because it holds the board's data and "+
 			"snapshots. If you did not mean to change fleets, use the current fleet's profile instead")
 	FileTooNew  = cause("start/newer-file", "reinstall the newer version of Muster\nthis version leaves that file unchanged")
 	SecondAgent = cause("start/second-agent",
 		"stop the other agent first, or give this one its own --state-dir and --run-dir")
 	OtherFleetAtBoot = cause("join/other-fleet-at-boot",
-		"[if] to keep this board in its current fleet, remove the file\n[if or discard] to move it to the other "+
+		"[if] to keep the board in its current fleet, remove the file\n[if or discard] to move it to the other "+
 			"fleet, give the board an empty state directory: stop the agent, move the existing one (normally "+
-			"/var/lib/muster) elsewhere, and reboot. Keep that directory, because it holds this board's data and "+
+			"/var/lib/muster) elsewhere, and reboot. Keep that directory, because it holds the board's data and "+
 			"snapshots")
 	UnitMasked    = cause("service/masked", `unmask it with "systemctl unmask {UNIT}"`)
 	UnitOfPackage = cause("service/package", `[mention] the package manages the service, so use apt: "apt install `+

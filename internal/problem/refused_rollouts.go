@@ -45,7 +45,7 @@ var (
 			`profile set KEY=VALUE"`)
 	SettingsCompleted = cause("settings/completed",
 		`[if] to restore the previous settings, run "agent profile back"`)
-	RebootAlone = cause("reboot/no-fleet", "[if] the agent cannot coordinate the reboot with other boards. If this "+
+	RebootAlone = cause("reboot/no-fleet", "[if] the agent cannot coordinate the reboot with other boards. If the "+
 		"board should be in a fleet, run \"agent status\" to see what is wrong\n[if] to reboot without checking the "+
 		"cluster's quorum, use "+
 		`"systemctl reboot"`)
@@ -56,7 +56,7 @@ var (
 	RolloutUnchanged = cause("rollout/refused", `nothing was changed. Run "agent rollout" to see the rollout status`)
 	NoBoardChanged   = cause("rollout/no-board-changed", "no board was changed")
 	RolloutNoQuorum  = cause("rollout/no-quorum",
-		"run `agent status` to see why\nyou can still change this board's own settings with `agent join --profile FILE`")
+		"run `agent status` to see why\nyou can still change the board's own settings with `agent join --profile FILE`")
 	RolloutUnderWay = cause("rollout/under-way",
 		"wait for that rollout to finish with `agent rollout --watch`\n[or] or stop it with `agent rollout cancel`")
 	AddAfterRollout = cause("rollout/add-after", `add the board when "agent rollout" shows that the change has finished `+
@@ -88,14 +88,14 @@ var (
 	AwaitsQuota      = cause("rollout/quota", "set the same quota on all boards with `agent profile set "+
 		"etcd.quota=SIZE`\n[or there] a rollout waits while a voter is missing. In that case, correct the quota on "+
 		"that board with `agent join --profile FILE`")
-	RolloutSaysWhy = cause("see/rollout", "[there] run `agent rollout` on that board to see why")
+	RolloutSaysWhy = cause("see/rollout", "[there] check that board's `agent rollout` to see why")
 	AwaitsRoom     = cause("rollout/database-full", "run `agent status` to see how to free up database space\n[if] "+
 		"if you want to raise the quota, first stop this rollout with `agent rollout cancel`")
 )
 
 // Objections to the value of one key.
 var (
-	KeepClusterName = cause("objection/cluster", "set it to {VALUE}, the value that this board uses")
+	KeepClusterName = cause("objection/cluster", "set it to {VALUE}, the value that the reporting board uses")
 	KeepFixedValue  = cause("objection/fixed", "[if chosen] to apply the other settings, set this key back to its "+
 		"current value, {VALUE}. To change the key itself, copy the profile to the boards, and run "+
 		"`agent join --profile FILE` on each board")

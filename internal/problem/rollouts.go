@@ -52,12 +52,12 @@ var (
 	NoWayBack = cause("rollout/no-way-back", "apply settings that work on all boards with `agent profile apply FILE`")
 
 	RolloutKept = warning(Kind{ID: "rollout/kept", Grade: Weak,
-		Brief: "this board runs a version that failed on another board",
+		Brief: "{BOARD} runs a version that failed on another board",
 		Meaning: "this board runs a version that failed on another board, and is outside its [rollback " +
 			"window](../operate/upgrading.md#probation)",
 		Remedy: "[if] to roll back, run `agent upgrade /var/lib/muster-upgrade/muster_{VERSION}.deb`"})
 	RolloutUnable = warning(Kind{ID: "rollout/unable", Grade: Weak,
-		Brief: "this board cannot carry out a signed upgrade or reboot",
+		Brief: "{BOARD} cannot carry out a signed upgrade or reboot",
 		Meaning: "this board cannot carry out a signed upgrade or reboot, and the other boards continue without it: " +
 			"see [Signed upgrades](../operate/upgrading.md#a-board-that-cannot-follow)"})
 )

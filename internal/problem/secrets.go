@@ -14,7 +14,7 @@ var (
 		"permanently lost, run `agent etcdctl member remove {MEMBER}` so that the rotation can continue without it")
 	SecretAwaitsDisk = cause("secret/disk", "[there repair] fix the disk of {BOARD}, or power off {BOARD}")
 	SecretLost       = cause("secret/lost", "[if] if it belongs to the fleet, run `agent join --profile FILE "+
-		"--instead` on this board with the fleet's current profile\n[anywhere] you can get that profile from any "+
+		"--instead` with the fleet's current profile\n[anywhere] you can get that profile from any "+
 		"other board with `agent profile show --join-only --out FILE`")
 )
 
@@ -35,7 +35,7 @@ var (
 	ExpelKeyUnknown = cause("expel/key-unknown", "run the command again in a minute")
 	ExpelByID       = cause("expel/namesakes", "specify the board to expel by its ID")
 	ExpelUnknown    = cause("expel/unknown", "run `agent status` to see the board names. If a standby has been "+
-		"offline since this agent started, you may have to use its ID")
+		"offline since the agent started, you may have to use its ID")
 	ExpelAlone = cause("expel/alone", "[power] power on a board that will stay in the fleet, and run the command on it")
 )
 
@@ -55,7 +55,7 @@ var (
 	ExpiryClock = cause("certificate/days", "set the clock that is wrong, and run the command again. `agent doctor` "+
 		"names the boards whose clocks are not synchronized")
 	ExpiryClockUnset = cause("certificate/clock-unset", "issue the certificate from a laptop, which checks the board's "+
-		"date against its own. Or give this board access to a time server, and run the command again")
+		"date against its own. Or give the board access to a time server, and run the command again")
 	RevokeUnused = cause("certificate/unused", "[if or] if {NAME} is no longer in use:  agent cert revoke {NAME}")
 
 	AccessRefused = refusal("access")

@@ -1,16 +1,16 @@
 package problem
 
-const lacksSettings = "this board is not using the fleet's settings"
+const lacksSettings = "{BOARD} is not using the fleet's settings"
 
 // Problems of a board's profile.
 var (
 	ProfileNotUsed = warning(Kind{ID: "profile/unusable", Grade: Weak,
-		Brief: "this board is not using its installed profile",
+		Brief: "{BOARD} is not using its installed profile",
 		Meaning: "the installed profile is missing, unreadable, invalid or for another fleet. The board uses the " +
 			"last profile that worked",
 		Remedy: "install this fleet's profile with `agent join --profile FILE`"})
 	ProfileDeleted = cause("profile/deleted", "reinstall the profile with `agent join --profile FILE`\n"+
-		"[if or console] to remove this board from its fleet instead, run `agent leave`")
+		"[if or console] to remove the board from its fleet instead, run `agent leave`")
 	ProfileMistakes = cause("profile/mistakes", "run `agent profile check {FILE}` to list all errors\ninstall a "+
 		"corrected profile with `agent join --profile FILE`")
 	ProfileNoneLeft = cause("profile/none-left", "run `agent profile check {FILE}` to see what is wrong")
@@ -19,12 +19,12 @@ var (
 	ProfileEdited = warning(Kind{ID: "profile/edited", Grade: Weak,
 		Brief:   "changes to the profile file have not been applied",
 		Meaning: "the profile file was edited, and the changes have not been applied",
-		Remedy: "[if] to apply the changes to this board only, run `agent service restart`\n[if or] to apply them to " +
+		Remedy: "[if] to apply the changes to the board only, run `agent service restart`\n[if or] to apply them to " +
 			"all boards, run `agent profile apply {FILE}`"})
 	ProfileUnknownKey = warning(Kind{ID: "profile/unknown-key", Grade: Weak,
 		Brief:   "the profile has an unknown key",
 		Meaning: "the installed profile has a key that this version does not recognize. The key is ignored",
-		Remedy: "[if] if the key belongs to a newer version of Muster, upgrade this board. Otherwise correct or " +
+		Remedy: "[if] if the key belongs to a newer version of Muster, upgrade the board. Otherwise correct or " +
 			"remove the key"})
 	ProfileConflict = warning(Kind{ID: "profile/conflict", Grade: Weak, Brief: lacksSettings,
 		Meaning: "the profile file conflicts with the fleet's applied settings, so the board uses only the file",
@@ -34,7 +34,7 @@ var (
 		Brief:   "a profile on the boot partition was not installed",
 		Meaning: "a profile on the boot partition was not installed"})
 	ProfileOpen = warning(Kind{ID: "profile/open", Grade: Weak,
-		Brief:   "every user of this board can read the fleet's secret",
+		Brief:   "every user of {BOARD} can read the fleet's secret",
 		Meaning: "every user of the board can read the secret",
 		Remedy:  "run `chmod o= {FILE}` to remove their access"})
 )

@@ -28,7 +28,7 @@ var (
 	DowngradeByHand = cause("signed/downgrade", "[if there] to downgrade, run `agent upgrade FILE.deb` with the older "+
 		"package on that board")
 	SignedNeedsRoom  = cause("signed/no-room", "free up space on that board's disk")
-	PackageNotStored = cause("signed/not-stored", "free up space on this board's disk")
+	PackageNotStored = cause("signed/not-stored", "free up space on the board's disk")
 	PackageNotSent   = cause("signed/no-source",
 		"power on the board that first received the package, or sign and start the upgrade again")
 	RootRefused = cause("signed/root-refused", "fix that problem, then run `agent rollout resume` to try again")

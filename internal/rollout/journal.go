@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"muster/internal/quote"
-	"muster/internal/wording"
 )
 
 // Journal records the changes that were requested for the fleet, and those that have failed. Merge is commutative and
@@ -94,12 +93,8 @@ func (f Failure) String() string {
 	if f.Board == "" {
 		return fmt.Sprintf("%s was cancelled", f.Change)
 	}
-	return fmt.Sprintf("%s failed on %s: %s", f.Change, f.Board, f.NamedWhy())
+	return fmt.Sprintf("%s failed on %s: %s", f.Change, f.Board, f.Why)
 }
-
-// NamedWhy returns Why with the failed board's name in place of "this board", which a reader would otherwise take for
-// the board that displays the text. The stored text is left as it is, because Finding has a digest of it.
-func (f Failure) NamedWhy() string { return wording.NameBoard(f.Why, f.Board) }
 
 // Confirmation is the operator's permission for the last member to upgrade to a new minor version of etcd. After that
 // upgrade, the fleet can no longer roll back.

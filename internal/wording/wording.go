@@ -2,7 +2,8 @@
 // console and on the dashboard, a command appears unchanged. On a laptop, it gets the flags that reach the fleet, or is
 // wrapped in ssh to run on its board.
 //
-// This is the last stage before output, and no code parses its results. The package does no I/O.
+// What a board says is quoted, and never reworded. This is the last stage before output, and no code parses its
+// results. The package does no I/O.
 package wording
 
 import (
@@ -25,7 +26,6 @@ type Reader struct {
 	ViaFlag   string // the argument of --via, if commands need that flag to take the same route
 	Speaker   string // the name of the board that reports; "": not known
 	Boards    []Board
-	Arguments []string // of the command line
 }
 
 // Placeholders for what the user has to fill in.
@@ -43,7 +43,7 @@ func (r Reader) Hearing(board string) Reader {
 	return r
 }
 
-// About returns the reader for a problem, in which "this board" means the board at fault.
+// About returns the reader for a problem, whose steps are taken on the board at fault.
 func (r Reader) About(p problem.Problem) Reader {
 	return r.Hearing(cmp.Or(r.known(p.Board).Name, r.Speaker))
 }
@@ -115,7 +115,7 @@ func (r Reader) lines(each []problem.Step) (lines []Line) {
 	}
 	switch {
 	case step.Command == "" || !bare:
-		return []Line{{Text: r.named(r.inline(step), r.command(step))}}
+		return []Line{{Text: r.inline(step)}}
 	case r.Profile == "", step.Login && step.Has(problem.There, problem.Chosen):
 		return []Line{{label, step.Command}} // the label says where to type it
 	case !step.Has(problem.There):
@@ -127,22 +127,20 @@ func (r Reader) lines(each []problem.Step) (lines []Line) {
 	return lines
 }
 
-// Fact words a statement. A command in it is only mentioned, so it stays as it is.
-func (r Reader) Fact(text string) string { return r.named(text) }
+// Reported quotes a board. A laptop names it first, because its words may refer to "this board".
+func (r Reader) Reported(words string) string {
+	if r.Profile == "" || words == "" {
+		return words
+	}
+	return r.Board() + " reports: " + words
+}
 
 // Problem returns a problem's fault and its remedy as one sentence.
 func (r Reader) Problem(p problem.Problem) string {
 	if len(p.Remedy.Steps) == 0 {
-		return r.Fact(p.Fault)
+		return p.Fault
 	}
-	return r.Fact(p.Fault) + "; " + r.Remedy(p.Remedy)
-}
-
-func (r Reader) named(text string, keep ...string) string {
-	if r.Profile == "" {
-		return text
-	}
-	return NameBoard(text, r.Board(), append(keep, r.Arguments...)...)
+	return p.Fault + "; " + r.Remedy(p.Remedy)
 }
 
 // forCause allows for a board that has missed a new secret. Only the former profile reaches it, so the reader's profile
@@ -160,10 +158,5 @@ func (r Reader) inline(step problem.Step) string {
 	if at < 0 || step.Command == "" {
 		return step.Text
 	}
-	command, after := r.command(step), step.Text[at+len(step.Command):]
-	// A command that names its board is typed on the laptop.
-	if rest, there := strings.CutPrefix(after, "` on that board"); there && strings.Contains(command, " --board ") {
-		after = "`" + rest
-	}
-	return step.Text[:at] + command + after
+	return step.Text[:at] + r.command(step) + step.Text[at+len(step.Command):]
 }

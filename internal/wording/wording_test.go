@@ -1,7 +1,6 @@
 package wording
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -9,23 +8,14 @@ import (
 	"muster/internal/problem"
 )
 
-var testWording = Reader{Profile: "lab.yaml", Speaker: "pi-1", Arguments: []string{"restore", "--from=./this agent.db"},
+var testWording = Reader{Profile: "lab.yaml", Speaker: "pi-1",
 	Boards: []Board{{"1", "pi-1", "10.0.0.1"}, {"2", "pi-2", "10.0.0.2"}}}
 
-func TestFactsKeepTheirCommands(t *testing.T) {
-	for board, laptop := range map[string]string{
-		"as a result of `agent join`, this board changed": "as a result of `agent join`, pi-1 changed",
-		"this board's disk; this agent waits":             "pi-1's disk; pi-1's agent waits",
-		"etcd runs here; 3 boards here":                   "etcd runs on pi-1; 3 boards here",
-		`the prefix "this board/" on this board`:          `the prefix "this board/" on pi-1`,
-		"it failed on pi-2: this board waits":             "it failed on pi-2: pi-1 waits",
-
-		"open ./this agent.db: no such file":                 "",
-		"`agent adopt` has not finished; run `agent doctor`": "",
-	} {
-		if got := testWording.Fact(board); got != cmp.Or(laptop, board) {
-			t.Errorf("got %s\nwant %s", got, cmp.Or(laptop, board))
-		}
+func TestALaptopNamesTheBoardThatItQuotes(t *testing.T) {
+	const words = "as a result of `agent join`, this board has changed"
+	if laptop, board := testWording.Reported(words), (Reader{}).Reported(words); laptop != "pi-1 reports: "+words ||
+		board != words {
+		t.Errorf("a laptop shows %q, and a board %q", laptop, board)
 	}
 }
 
@@ -77,8 +67,6 @@ func TestLines(t *testing.T) {
 		{problem.Hint("[there] `agent eject`").At("9"), []Line{{"`ssh -t BOARD sudo agent eject` (needs a login on BOARD)", ""}}},
 		{problem.Hint("[there] `agent eject`").At("1", "2"),
 			[]Line{{"`ssh -t BOARD sudo agent eject` (needs a login on pi-1 and pi-2)", ""}}},
-		{problem.Hint("[there] run `agent logs` on that board to see why").At("2"),
-			[]Line{{"run `agent logs --profile lab.yaml --board pi-2` to see why", ""}}},
 		{problem.Hint("`agent forget {NAME}`", "'this board'"), []Line{{"`agent forget --profile lab.yaml 'this board'`", ""}}},
 		{problem.Note("`agent yield` \x1b"), []Line{{"`agent yield` \\x1b", ""}}},
 	} {

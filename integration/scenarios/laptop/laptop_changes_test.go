@@ -41,7 +41,7 @@ func ownerOfFirst(f *fleet.Fleet, n int) owner {
 
 const ownerEnv = terminal.Env + `P="--profile lab.yaml"; `
 
-// types runs a script once, and wants an exit code and words. No output may say "this board".
+// types runs a script once, and wants an exit code and words. No output may say "this board" before it has named one.
 func (o owner) types(script string, code int, want ...string) string {
 	o.Fleet.T.Helper()
 	ctx, cancel := context.WithTimeout(o.Fleet.T.Context(), 4*fleet.Patience)
@@ -49,8 +49,10 @@ func (o owner) types(script string, code int, want ...string) string {
 	out, errs, got := o.Exec(ctx, "sh", "-c", ownerEnv+script)
 	out += errs
 	o.Fleet.T.Logf("$ %s\n%s", script, out)
+	before, _, selfReferring := strings.Cut(strings.ToLower(out), "this board")
+	named := slices.ContainsFunc(o.on, func(b *boards.Board) bool { return strings.Contains(before, b.Hostname) })
 	if got != code || slices.ContainsFunc(want, func(w string) bool { return !strings.Contains(out, w) }) ||
-		strings.Contains(strings.ToLower(out), "this board") || strings.Contains(out, "(this)") {
+		selfReferring && !named || strings.Contains(out, "(this)") {
 		o.Fleet.T.Fatalf("exit code %d, want %d and %q", got, code, want)
 	}
 	return out

@@ -33,7 +33,7 @@ func (f Facts) whyRollBack(version string) string {
 		switch e := x.Against(version); {
 		case j.Outweighed(x):
 		case conclusive && e >= rollout.Suspect, e == rollout.Doubtful && f.votes(x.Board) && f.noMemberRuns(version):
-			return failedElsewherePrefix + x.Board + ": " + x.NamedWhy()
+			return failedElsewherePrefix + x.Board + ": " + x.Why
 		}
 	}
 	return ""

@@ -190,14 +190,14 @@ func TestStandstillBeginsAnew(t *testing.T) {
 	}
 }
 
-// Every board repeats a failure, and a laptop takes "this board" for the one that answers.
+// Every board repeats a failure, so its words must follow the name of the board that has failed.
 func TestAFailureNamesItsOwnBoard(t *testing.T) {
 	reason := rollout.Reason{Cause: rollout.CauseChange, Why: "this board cannot serve its dashboard"}
 	f := given("v1", func(c *scene) { c.Record.Journal = c.Record.Journal.WithBadPackage(upgrade, "s1", "a", reason) })
 	p := f.Progress(Decide(f))
 	for _, text := range []string{p.Text, f.Warnings(p)[0].Text(), f.whyRollBack(upgrade.To),
 		f.Refusal(rollout.Request{Change: upgrade, Attempt: "b", Stage: rollout.StageWait})} {
-		if !strings.Contains(text, "s1: s1 cannot serve") {
+		if !strings.Contains(text, "on s1: this board cannot serve") {
 			t.Errorf("got %q", text)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"aead.dev/minisign"
@@ -44,6 +43,7 @@ func AddKeyFlags(a *cli.App, cmd *cobra.Command, key *ownerkey.Options) {
 
 // Request is one action, from the first look at its board to its end.
 type Request struct {
+	Name   string              // of the board
 	Before control.ActionState // the board as the owner sees it at the prompt
 
 	app    *cli.App
@@ -61,7 +61,7 @@ func Prepare(ctx context.Context, app *cli.App, key ownerkey.Options, a signed.A
 		return nil, err
 	}
 	app.Laptop.Subject = board
-	r := &Request{app: app, action: a, board: control.BoardRef{ID: board.ID, Address: board.Address}}
+	r := &Request{Name: app.Reader().Board(), app: app, action: a, board: control.BoardRef{ID: board.ID, Address: board.Address}}
 	if r.key, err = key.Load(ctx, app); err != nil {
 		return nil, r.orLogIn(err)
 	}
@@ -73,19 +73,19 @@ func Prepare(ctx context.Context, app *cli.App, key ownerkey.Options, a signed.A
 	case err != nil:
 		return nil, r.orLogIn(err)
 	case len(r.Before.Keys) == 0:
-		return nil, r.orLogIn(exit.Refuse("this board does not accept signed commands, because its profile has no "+
+		return nil, r.orLogIn(exit.Refuse(r.Name+" does not accept signed commands, because its profile has no "+
 			"`owner_keys`", problem.Remedy{}))
 	case !r.Before.Service && (a.Verb == signed.Reboot || a.Verb == signed.Hostname):
-		return nil, exit.Refuse("the agent on this board does not run as a service, so it cannot have root run "+
+		return nil, exit.Refuse("the agent on "+r.Name+" does not run as a service, so it cannot have root run "+
 			string(a.Verb), problem.ActionNeedsService.Remedy())
 	}
 	// A reboot stores nothing, and root may be able to write a host name where the agent cannot write.
 	if fault := r.Before.Status.Board.DiskFault(); fault != "" && a.Verb != signed.Reboot && a.Verb != signed.Hostname {
-		return nil, exit.Refuse("this board's disk "+fault+", so it cannot carry out "+string(a.Verb),
+		return nil, exit.Refuse(r.Name+"'s disk "+fault+", so it cannot carry out "+string(a.Verb),
 			problem.DiskStopsCommand.Remedy())
 	}
 	if r.Before.Target.Board != board.ID && r.Before.Status.Board.ID != board.ID {
-		return nil, exit.Refuse("the ID of this board has just changed", problem.ActionOutdated.Remedy())
+		return nil, exit.Refuse("the ID of "+r.Name+" has just changed", problem.ActionOutdated.Remedy())
 	}
 	// A board must not choose which cluster a laptop signs for.
 	r.action.Cluster, r.action.Target = app.Laptop.Profile.Cluster, r.Before.Target
@@ -116,7 +116,7 @@ func (r *Request) orLogIn(err error) error {
 // root's command, which is zero until root has started it.
 func (r *Request) Perform(ctx context.Context, yes bool, question string, limit time.Duration,
 	done func(control.ActionState) bool) error {
-	announce, err := r.app.ConfirmOperation(ctx, yes, r.Words(question))
+	announce, err := r.app.ConfirmOperation(ctx, yes, question)
 	if err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (r *Request) Perform(ctx context.Context, yes bool, question string, limit 
 		return err
 	}
 	if !slices.Contains(r.Before.Keys, key.Public().(minisign.PublicKey).String()) {
-		return r.orLogIn(exit.Refuse("your signing key is not in this board's `owner_keys`",
+		return r.orLogIn(exit.Refuse("your signing key is not in "+r.Name+"'s `owner_keys`",
 			problem.Note("name another key with --key")))
 	}
 	if r.signed, err = signed.SignAction(r.action, key); err != nil {
@@ -135,7 +135,7 @@ func (r *Request) Perform(ctx context.Context, yes bool, question string, limit 
 	defer stop()
 	if err = r.app.Client().Send(running, control.Act, control.ActionRequest{Board: r.board, Signed: r.signed}); err != nil {
 		// A refusal is the named board's, so it goes without the name of a board that has passed it on.
-		err = cli.NotAccepted(cmp.Or(problem.Refused(err).Err(), err))
+		err = cli.NotAccepted(cmp.Or(exit.On(r.Name, problem.Refused(err).Err()), err))
 	} else {
 		announce()
 		r.app.Laptop.Fleet.ExpectRestarts()
@@ -148,10 +148,5 @@ func (r *Request) Perform(ctx context.Context, yes bool, question string, limit 
 	return err
 }
 
-// Words puts the board's name into a text of the local command.
-func (r *Request) Words(text string) string {
-	return r.app.Reader().Fact(strings.ReplaceAll(text, output.ThisBoard(r.Before.Status), "This board"))
-}
-
 // Say prints a line about the board.
-func (r *Request) Say(text string) error { return r.app.Println(output.Printable(r.Words(text))) }
+func (r *Request) Say(text string) error { return r.app.Println(output.Printable(text)) }

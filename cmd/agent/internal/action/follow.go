@@ -45,19 +45,19 @@ func (r *Request) follow(ctx context.Context, limit time.Duration, done func(con
 				return nil
 			}
 			if waiting.Err() == nil || last == "" {
-				last = "this board is not reachable"
+				last = r.Name + " is not reachable"
 			}
 			continue
 		}
 		switch root := now.Root; {
 		case root.Code != exit.Done:
-			return exit.New(root.Code, errors.New(root.Error), problem.Remedy{Steps: root.Hint.From(r.board.ID)})
+			return exit.New(root.Code, errors.New(r.Name+": "+root.Error), problem.Remedy{Steps: root.Hint.From(r.board.ID)})
 		case done(now):
 			return nil
 		case r.action.Verb == signed.Hostname && r.rebooted(now): // root's record is gone
-			return exit.Fail("this board restarted before it could report the result", "run the command again")
+			return exit.Fail(r.Name+" restarted before it could report the result", "run the command again")
 		}
-		last = output.WaitText(now.Status)
+		last = r.app.Reader().Reported(output.WaitText(now.Status))
 		if line := r.progress(now); line != shown && line != "" {
 			shown = line
 			say(line)
@@ -81,8 +81,8 @@ func (r *Request) withdraw(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, withdrawPatience)
 	defer cancel()
 	r.app.Note("withdrawing the request")
-	unknown := exit.Fail(fmt.Sprintf("interrupted, but this board has not confirmed the withdrawal. It may be "+
-		"rebooting, or may still reboot within %s", plain.Duration(r.action.Timeout)), problem.ActionMayReboot.Remedy())
+	unknown := exit.Fail(fmt.Sprintf("interrupted, but %s has not confirmed the withdrawal. It may be "+
+		"rebooting, or may still reboot within %s", r.Name, plain.Duration(r.action.Timeout)), problem.ActionMayReboot.Remedy())
 	if r.app.Client().Send(ctx, control.Act, control.ActionRequest{Board: r.board, Signed: r.signed, Withdraw: true}) != nil {
 		return unknown
 	}
@@ -90,10 +90,10 @@ func (r *Request) withdraw(ctx context.Context) error {
 		switch now, err := r.state(ctx); {
 		case err != nil:
 		case now.Root.Code != exit.Done:
-			return exit.Fail("interrupted", "the request was withdrawn, so this board will not reboot")
+			return exit.Fail("interrupted", "the request was withdrawn, so "+r.Name+" will not reboot")
 		case now.Root.Ended, r.rebooted(now):
 			return exit.Fail("interrupted, but the reboot had already begun",
-				problem.Hint(`run "agent status" to see whether this board is back`))
+				problem.Hint(`run "agent status" to see whether the board is back`))
 		}
 	}
 	return unknown
@@ -102,7 +102,7 @@ func (r *Request) withdraw(ctx context.Context) error {
 func (r *Request) progress(now control.ActionState) string {
 	switch {
 	case r.action.Verb == signed.Reboot || r.action.Verb == signed.Hostname:
-		return now.Root.Progress
+		return r.app.Reader().Reported(now.Root.Progress)
 	case now.Status.Board.Why == r.Before.Status.Board.Why:
 		return ""
 	}

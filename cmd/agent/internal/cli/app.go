@@ -35,6 +35,8 @@ type App struct {
 	Global    Globals
 	Laptop    Laptop
 	Input     Input
+	// OnProgress also gets each line of progress, without its time. It may be nil.
+	OnProgress func(line string)
 }
 
 // New returns the App of a real process.

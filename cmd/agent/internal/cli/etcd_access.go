@@ -67,7 +67,7 @@ func CheckEtcdAccess(access control.Access) error {
 }
 
 func ErrNoCluster() error {
-	return exit.Fail("this board has not discovered or created a cluster yet",
+	return exit.Fail("the board has not discovered or created a cluster yet",
 		problem.Hint(`run "agent explain" to see what it is waiting for`))
 }
 

@@ -65,7 +65,7 @@ func (a *App) Reader() wording.Reader {
 	}
 	path := cmp.Or(l.NewProfile, l.ProfileFlag.Text)
 	r := wording.Reader{Profile: quote.Text(quote.Shell(path)), NewSecret: l.NewProfile != "",
-		Default: !l.ProfileFlag.Given, Arguments: a.Arguments} // the user is told to make a successor the default
+		Default: !l.ProfileFlag.Given} // the user is told to make a successor the default
 	if path == StandardStream || strings.HasPrefix(path, "/dev/") {
 		r.Profile = "FILE"
 	}

@@ -111,7 +111,7 @@ func (a *App) Perform(ctx context.Context, o OperationOptions, before control.St
 		`the result with "agent status". If nothing has changed, run the ` +
 		"command again later"))
 	return exit.New(exit.Timeout, fmt.Errorf("timed out after %v, and %s: %s", o.Timeout, what.Incomplete,
-		output.WaitText(last)), last.Board.Remedy().Then(hint))
+		a.Reader().Reported(output.WaitText(last))), last.Board.Remedy().Then(hint))
 }
 
 // NotAccepted is the failure of a request that the agent did not accept, or may not have received.

@@ -79,7 +79,10 @@ func (a *App) ProgressLines() func(string) {
 	start := a.Now()
 	return func(text string) {
 		stamp := fmt.Sprintf("%6.1fs  ", a.Now().Sub(start).Seconds())
-		_ = output.Print(a.Stdout, stamp+output.OneLine(a.Reader().Fact(text))+"\n", len(stamp))
+		_ = output.Print(a.Stdout, stamp+output.OneLine(text)+"\n", len(stamp))
+		if a.OnProgress != nil {
+			a.OnProgress(output.OneLine(text))
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"runtime"
+	"strings"
 
 	"muster/agent"
 	"muster/agent/control"
@@ -69,7 +70,7 @@ func (f *Failure) Unwrap() error { return f.Err }
 // Print writes the failure for a person.
 func (f *Failure) Print(w io.Writer, reader wording.Reader) {
 	for _, line := range f.Lines {
-		fmt.Fprintln(w, output.Printable(reader.Fact(line)))
+		fmt.Fprintln(w, output.Printable(line))
 	}
 	for _, p := range f.Problems {
 		fmt.Fprintln(w, output.Printable(reader.About(p).Problem(p)))
@@ -85,7 +86,7 @@ func (f *Failure) Print(w io.Writer, reader wording.Reader) {
 	if len(p.Remedy.Steps) > 0 { // the error's own remedy comes first
 		remedy = problem.Remedy{Cause: p.Remedy.Cause, Steps: p.Remedy.Steps.Union(f.Hint.Steps)}
 	}
-	text += output.OneLine(reader.Fact(plain.Error(p.Fault))) + "\n"
+	text += output.OneLine(plain.Error(p.Fault)) + "\n"
 	if hint := reader.Remedy(remedy); hint != "" && output.IsTerminal(w) {
 		text += "  hint: " + reader.List(remedy, len("  hint: ")) + "\n"
 	} else if hint != "" { // scripts are promised one line
@@ -128,6 +129,16 @@ func OfRefusal(err error, otherwise problem.Remedy) *Failure {
 		return Decline(p)
 	}
 	return New(Refused, err, otherwise)
+}
+
+// On puts the name of a board before a failure that is about that board, or has its words. It returns nil for nil.
+func On(board string, err error) error {
+	if err == nil {
+		return nil
+	}
+	named := *Of(err)
+	named.Err = fmt.Errorf("%s: %w", board, named.Err)
+	return &named
 }
 
 // Silent ends the process with a code and says nothing: all is said.
@@ -197,6 +208,8 @@ func RemoteRemedy(err error) problem.Remedy {
 		return problem.ViaNoSSH.Remedy()
 	case errors.Is(err, via.ErrConnect):
 		return problem.ViaConnect.Remedy(quote.Shell(broken.Host))
+	case broken != nil && broken.OldKey.Name != "":
+		return ChangedKeys(broken.OldKey)
 	case errors.Is(err, via.ErrLogin):
 		return problem.ViaLogin.Remedy(quote.Shell(broken.Host))
 	case errors.Is(err, via.ErrForbidden):
@@ -207,4 +220,13 @@ func RemoteRemedy(err error) problem.Remedy {
 		return problem.RemoteNotFound.Remedy()
 	}
 	return problem.Remedy{}
+}
+
+// ChangedKeys says what to do if hosts no longer show the keys that ssh has stored for them.
+func ChangedKeys(keys ...via.OldKey) problem.Remedy {
+	var commands []string
+	for _, key := range keys {
+		commands = append(commands, "`"+key.Removal()+"`")
+	}
+	return problem.HostKeyChanged.Remedy(strings.Join(commands, " and "))
 }

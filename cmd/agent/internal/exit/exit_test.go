@@ -34,7 +34,7 @@ func TestAProblemLeadsToItsOwnBoard(t *testing.T) {
 		"pi-2: it is stuck; run `ssh -t 10.0.0.2 sudo systemctl status":    stuck.ReportedBy("pi-2"),
 		"pi-1, pi-2: it is stuck; run `ssh -t BOARD sudo systemctl status": stuck.ReportedBy("pi-1", "pi-2"),
 		"it is stuck; run `ssh -t 10.0.0.1 sudo systemctl status":          stuck,
-		"pi-2: pi-2 is full; free up space on pi-2's disk":                 problem.PackageNotStored.Refuses("this board is full").ReportedBy("pi-2"),
+		"pi-2: this board is full; free up space on the board's disk":      problem.PackageNotStored.Refuses("this board is full").ReportedBy("pi-2"),
 	} {
 		var b strings.Builder
 		if (&Failure{Problems: []problem.Problem{p}}).Print(&b, laptop); !strings.HasPrefix(b.String(), want) {

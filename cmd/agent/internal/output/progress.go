@@ -41,7 +41,7 @@ func BoardProgress(s control.Status) string {
 // OperationProgress is BoardProgress, without the board's role while a change of the secret is the only news. It adds
 // what that change needs from the operator.
 func OperationProgress(s control.Status, r wording.Reader) string {
-	text := BoardProgress(s)
+	text := r.Reported(BoardProgress(s))
 	if !Placed(s) || s.Fleet == nil || s.Fleet.Secret.Words() == "" {
 		return text
 	}
@@ -101,9 +101,12 @@ func WaitText(s control.Status) string {
 	return text
 }
 
-// ThisBoard names the board for an owner.
-func ThisBoard(s control.Status) string {
-	if s.Board.Name == "" {
+// ThisBoard names the board of a status at the start of a sentence.
+func ThisBoard(s control.Status, r wording.Reader) string {
+	switch {
+	case r.Profile != "":
+		return r.Board()
+	case s.Board.Name == "":
 		return "This board"
 	}
 	return "This board, " + s.Board.Name + ","

@@ -13,11 +13,28 @@ import (
 // PendingInfix follows the name of a default profile in the files that hold its next secret.
 const PendingInfix = ".new-"
 
-// SecretHeading begins the first line of a profile whose secret replaces the named one. The operation follows. The name
-// may come from a board, and a line break in it would add keys to the profile. The text is stored and compared, so it
-// must not change.
-func SecretHeading(former string) string {
-	return "# The secret in this file replaces secret " + quote.Text(former) + ", by the order: "
+// The first line of a profile records the operation that has written its secret. That line is a stored format, so these
+// parts must not change. It is a comment, because a board would warn of an unknown key.
+const headingStart, headingMiddle = "# The secret in this file replaces secret ", ", by the order: "
+
+// Origin is how the secret of a profile came about. The zero value means that no operation has written it.
+type Origin struct {
+	Former    string // the name of the secret that it replaces
+	Operation string // such as "rotate" or "expel pi-12"
+}
+
+// Heading returns the first line of the profile. Names may come from a board, and a line break in them would add keys.
+func (o Origin) Heading() string {
+	return headingStart + quote.Text(o.Former) + headingMiddle + quote.Text(o.Operation) + "\n"
+}
+
+// OriginOf decodes the first line of a profile.
+func OriginOf(text []byte) (o Origin) {
+	line, _, _ := strings.Cut(string(text), "\n")
+	if fields, found := strings.CutPrefix(line, headingStart); found {
+		o.Former, o.Operation, _ = strings.Cut(fields, headingMiddle)
+	}
+	return o
 }
 
 // PendingSecret is what an interrupted rotation or expulsion has left beside a default profile.
@@ -41,10 +58,9 @@ func PendingSecrets(path string, p *profiles.Profile) (all []PendingSecret) {
 			continue
 		}
 		text, _ := profiles.Read(file)
-		heading, _, _ := strings.Cut(string(text), "\n")
-		operation, follows := strings.CutPrefix(heading, SecretHeading(p.SecretName()))
-		if next, err := profiles.Parse(file, text); err == nil && follows {
-			all = append(all, PendingSecret{file, operation, next.Secret})
+		origin := OriginOf(text)
+		if next, err := profiles.Parse(file, text); err == nil && origin.Former == p.SecretName() {
+			all = append(all, PendingSecret{file, origin.Operation, next.Secret})
 		}
 	}
 	return all

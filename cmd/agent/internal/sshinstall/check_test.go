@@ -276,7 +276,7 @@ func TestJoinFailure(t *testing.T) {
 	}{
 		{&scriptError{2, "agent: join: bad profile\n  hint: run `agent status`\n"}, 2,
 			"pi: agent: join: bad profile\npi:   hint: run `agent status`\n" + above},
-		{&scriptError{5, "this board says \x1b\n"}, 5, "pi: pi says \\x1b\n" + above},
+		{&scriptError{5, "this board says \x1b\n"}, 5, "pi: this board says \\x1b\n" + above},
 		{&scriptError{137, ""}, 1, "agent: pi: cannot join: exit status 137" + again},
 		{errors.New("the connection was closed"), 1, "agent: pi: cannot join: the connection was closed" + again},
 	} {

@@ -27,7 +27,6 @@ import (
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/regular"
-	"muster/internal/wording"
 )
 
 const (
@@ -143,48 +142,59 @@ func (in *installer) inspect(ctx context.Context) error {
 		}
 	}
 	var failures []error
+	var changed []via.OldKey
 	user := sudoer{app: in.App}
 	for _, name := range in.Hosts {
 		_ = in.Println("Checking " + name)
 		h := &host{name: name}
 		err := in.inspectHost(ctx, h, &user)
-		if err != nil {
+		if ssh, ok := errors.AsType[*via.Error](err); ok && ssh.OldKey.Name != "" {
+			changed = append(changed, ssh.OldKey)
+		} else if err != nil {
 			failures = append(failures, onHost(h, err))
 		}
 		if ctx.Err() != nil || errors.Is(err, errPassword) {
 			break
 		}
 	}
+	if len(changed) > 0 {
+		failures = append(failures, changedKeys(slices.Compact(changed))) // all may fail at the same jump host
+	}
 	return in.unchanged(failures)
 }
 
 // logIn opens the session of a host, through the fleet's ssh host if there is one.
-func (in *installer) logIn(ctx context.Context, host string) (s *shell, err error) {
-	var options []string
+func (in *installer) logIn(ctx context.Context, host string) (*shell, error) {
 	how, tunnel := "", in.Laptop.Fleet.Tunnel()
 	if tunnel != nil {
 		how = ", with " + tunnel.Host() + " as the jump host (-J)"
-		if options, err = tunnel.JumpOptions(ctx, host); err != nil {
-			return nil, exit.Of(err)
-		}
 	}
-	if s, err = connect(ctx, in.Environ, host, options...); err == nil {
+	tmp, _ := in.Getenv("TMPDIR")
+	s, err := connect(ctx, via.Config{Host: host, Environ: in.Environ, TempDir: tmp}, tunnel)
+	failed, ofSSH := errors.AsType[*via.Error](err)
+	switch {
+	case err == nil:
 		return s, nil
-	}
-	if tunnel != nil {
-		switch why := tunnel.NotOpened(ctx, err.Error()); {
-		case errors.As(why, new(*via.Error)):
-			return nil, exit.Of(why)
-		case why != nil:
-			return nil, exit.Fail(tunnel.Host()+" cannot connect to it: "+output.OneLine(why.Error()), "check the board's "+
-				"name or address at the site, that it is switched on, and that it accepts ssh. Then run this command again")
-		}
-	}
-	if strings.Contains(err.Error(), " has changed and you have requested strict checking") { // ssh has no translations
-		return nil, exit.New(exit.Failed, fmt.Errorf("cannot log in: %w", err), problem.HostKeyOfOtherSite.Remedy())
+	case ofSSH && (failed.Host != host || failed.OldKey.Name != ""):
+		return nil, exit.Of(err)
+	case ofSSH:
+		err = errors.New(output.OneLine(failed.Detail))
+	case errors.As(err, new(via.NotOpenedError)):
+		return nil, exit.Fail(tunnel.Host()+" cannot connect to it: "+output.OneLine(err.Error()), "check the board's "+
+			"name or address at the site, that it is switched on, and that it accepts ssh. Then run this command again")
 	}
 	return nil, exit.New(exit.Failed, fmt.Errorf("cannot log in: %w", err), "log in once with ssh yourself"+how+", which "+
 		"also lets you accept the host's key or change an expired password. Then run this command again")
+}
+
+// changedKeys is the one failure for all hosts that no longer show the keys that ssh has stored for them.
+func changedKeys(keys []via.OldKey) error {
+	var names []string
+	for _, key := range keys {
+		names = append(names, key.Name)
+	}
+	return exit.Fail("ssh refuses to log in, because the host key has changed on "+strings.Join(names, ", "),
+		exit.ChangedKeys(keys...))
 }
 
 // meetFleet lets this computer remember the ssh host and the boards' addresses, which mDNS cannot find from here.
@@ -402,7 +412,7 @@ func (in *installer) join(ctx context.Context, h *host, plan *provision.Plan) er
 // lines returns what a program has printed on the host, with the host's name before each line.
 func (h *host) lines(said string) (lines []string) {
 	for line := range strings.Lines(strings.TrimSpace(said)) {
-		lines = append(lines, h.name+": "+wording.NameBoard(strings.TrimSuffix(line, "\n"), h.name))
+		lines = append(lines, h.name+": "+strings.TrimSuffix(line, "\n"))
 	}
 	return lines
 }
@@ -459,9 +469,7 @@ func onHost(h *host, err error) error {
 	if !ok {
 		f = exit.New(exit.Failed, err, againHint)
 	}
-	named := *f
-	named.Err = fmt.Errorf("%s: %s", h.name, wording.NameBoard(f.Error(), h.name))
-	return &named
+	return exit.On(h.name, f)
 }
 
 // unchanged is report for the failures of the checks.

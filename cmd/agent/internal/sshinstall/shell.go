@@ -9,13 +9,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os/exec"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/via"
 )
 
 const (
@@ -23,7 +23,6 @@ const (
 	loginLimit = 5 * time.Minute
 	// stepLimit ends a step that hangs. The keepalives of ssh detect a lost connection much sooner.
 	stepLimit = 30 * time.Minute
-	signalLag = 500 * time.Millisecond
 	// mostOutput is how many bytes of a host's answer are kept.
 	mostOutput = 4 << 20
 	// shownLines is how many of its last lines explain the failure of a program.
@@ -33,25 +32,16 @@ const (
 //go:embed host.sh
 var hostFunctions string
 
-// sshArguments runs sh, because the login shell may be fish. A terminal would echo the secrets, and the user's
-// RemoteCommand or port forwardings would conflict with this session.
-func sshArguments(host string) []string {
-	return []string{"-T", "-o", "RemoteCommand=none", "-o", "ClearAllForwardings=yes", "-o", "ConnectTimeout=20",
-		"-o", "ServerAliveInterval=10", "-o", "ServerAliveCountMax=6", "--", host, "sh"}
-}
-
 // shell is one ssh session, in which sh reads commands from its input.
 //
 // sh reads ahead, so the two sides alternate: nothing is sent until the host has printed the marker that ends its
 // previous answer. Data therefore reaches only the program that waits for it, and is never taken for a command.
 type shell struct {
 	marker string
-	in     io.WriteCloser
+	ssh    *via.Session
 	out    *bufio.Scanner
-	stderr tail
-	stop   func()       // ends ssh, and with it any read or write
-	wait   func() error // for ssh to end
-	ended  error        // why the session is over
+	stop   func() // ends ssh, and with it any read or write
+	ended  error  // why the session is over
 }
 
 // scriptError is the failure of a command on a host that is still connected.
@@ -64,38 +54,28 @@ func (e *scriptError) Error() string {
 	return cmp.Or(lastLines(e.said), "exit status "+strconv.Itoa(e.code))
 }
 
-// connect logs in. ssh asks for passwords and about host keys on the terminal by itself.
-func connect(ctx context.Context, environ []string, host string, options ...string) (*shell, error) {
+// connect logs in. If ssh ends by itself meanwhile, the error is that of [via.Session.LoginFailure].
+func connect(ctx context.Context, c via.Config, tunnel *via.Tunnel) (*shell, error) {
 	session, end := context.WithCancel(context.WithoutCancel(ctx))
-	cmd := exec.CommandContext(session, "ssh", append(options, sshArguments(host)...)...)
-	s := &shell{marker: "muster-" + rand.Text(), wait: cmd.Wait}
-	cmd.Env = environ
-	cmd.Stderr = &s.stderr
-	// SIGKILL during a password prompt would leave the terminal without its echo.
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	// A jump host's ssh, or the master of a shared connection, can keep the pipes open.
-	cmd.WaitDelay = time.Second
-	in, errIn := cmd.StdinPipe()
-	out, errOut := cmd.StdoutPipe()
-	if err := cmp.Or(errIn, errOut, cmd.Start()); err != nil {
+	ssh, err := via.StartSession(session, c, tunnel)
+	if err != nil {
 		end()
 		return nil, err
 	}
-	s.in = in
-	s.out = bufio.NewScanner(out)
+	s := &shell{marker: "muster-" + rand.Text(), ssh: ssh, out: bufio.NewScanner(ssh.Out)}
 	s.out.Buffer(nil, mostOutput)
 	s.stop = func() {
 		end()
-		in.Close()
-		out.Close()
+		ssh.In.Close()
+		ssh.Out.Close()
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginLimit)
 	defer cancel()
 	// What comes before the first marker is the login's greeting.
-	if _, err := s.send(ctx, "export LC_ALL=C; "+s.printMarker()); err != nil {
-		return nil, err
+	if _, err = s.send(ctx, "export LC_ALL=C; "+s.printMarker()); err != nil && ctx.Err() == nil {
+		err = ssh.LoginFailure(ctx)
 	}
-	return s, nil
+	return s, err
 }
 
 // printMarker is the command that ends an answer with the last exit status.
@@ -153,7 +133,7 @@ func (s *shell) exchange(ctx context.Context, write func(io.Writer) error) (stri
 	ctx, cancel := context.WithTimeout(ctx, stepLimit)
 	defer cancel()
 	defer context.AfterFunc(ctx, s.stop)()
-	if err := write(s.in); err != nil && !errors.Is(err, syscall.EPIPE) {
+	if err := write(s.ssh.In); err != nil && !errors.Is(err, syscall.EPIPE) {
 		return "", s.fail(ctx, err)
 	}
 	var said strings.Builder
@@ -175,12 +155,7 @@ func (s *shell) exchange(ctx context.Context, write func(io.Writer) error) (stri
 // fail ends the session, and returns the best explanation. cause is nil if ssh has closed its output.
 func (s *shell) fail(ctx context.Context, cause error) error {
 	s.close()
-	// Ctrl-C ends ssh too, and that can be noticed before this program's own signal.
-	select {
-	case <-ctx.Done():
-	case <-time.After(signalLag):
-	}
-	switch said := lastLines(string(s.stderr)); {
+	switch said := lastLines(s.ssh.Printed()); {
 	case ctx.Err() != nil:
 		s.ended = errors.New(strings.TrimSuffix("the host did not respond in time: "+said, ": "))
 	case cause != nil:
@@ -197,21 +172,11 @@ func (s *shell) close() {
 		return
 	}
 	s.ended = errors.New("the connection was closed")
-	s.in.Close()
+	s.ssh.In.Close()
 	impatient := time.AfterFunc(2*time.Second, s.stop)
-	_ = s.wait() // what ssh has printed explains more than its exit status
+	s.ssh.Wait()
 	impatient.Stop()
 	s.stop()
-}
-
-// tail keeps the end of what is written to it.
-type tail []byte
-
-func (t *tail) Write(p []byte) (int, error) {
-	const size = 4096
-	*t = append(*t, p...)
-	*t = (*t)[max(0, len(*t)-size):]
-	return len(p), nil
 }
 
 // lastLines turns the end of a program's output into one line that is safe to show.

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"muster/cmd/agent/internal/via"
 )
 
 func writeFiles(t *testing.T, dir string, files map[string]string) {
@@ -28,7 +30,7 @@ func localShell(t *testing.T, files map[string]string) (s *shell, root string) {
 	writeFiles(t, root, files)
 	writeFiles(t, root, map[string]string{"bin/ssh": "#!/bin/sh\nprintf 'arch s390x'\nexec sh\n"})
 	t.Setenv("PATH", root+"/bin:"+os.Getenv("PATH"))
-	s, err := connect(t.Context(), append(os.Environ(), "MUSTER_TEST_ROOT="+root), "pi")
+	s, err := connect(t.Context(), via.Config{Host: "pi", Environ: append(os.Environ(), "MUSTER_TEST_ROOT="+root)}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

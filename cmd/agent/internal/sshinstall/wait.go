@@ -119,11 +119,7 @@ func (in *installer) askStatus(ctx context.Context, h *host) error {
 	case output.Placed(*s):
 		in.say(h, h.name+" is a "+s.Board.Role)
 	default:
-		text := wording.NameBoard(output.BoardProgress(*s), h.name)
-		if !strings.HasPrefix(text, h.name+" ") {
-			text = h.name + ": " + text
-		}
-		in.say(h, text)
+		in.say(h, h.name+": "+output.BoardProgress(*s))
 	}
 	return nil
 }

@@ -57,7 +57,7 @@ func (m *master) dial(ctx context.Context, hostPort string) (net.Conn, error) {
 		case errors.Is(r.err, errNotOpened):
 			return nil, dialFailure(m.host, m.printedSince(before))
 		case r.err != nil:
-			return nil, &Error{ErrConnect, m.host, "the connection was lost"}
+			return nil, &Error{Kind: ErrConnect, Host: m.host, Detail: "the connection was lost"}
 		}
 		r.conn.remote = address(hostPort)
 		return r.conn, nil

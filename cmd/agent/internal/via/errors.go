@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+
+	"muster/internal/quote"
 )
 
 // The kinds of an [Error].
@@ -16,11 +19,13 @@ var (
 	ErrForbidden = errors.New("TCP forwarding is not allowed by the ssh host")
 )
 
-// Error says that nothing at the site can be reached, and so tells nothing about the boards. It matches its Kind.
+// Error says that ssh cannot use a host. If that is a tunnel's host, it tells nothing about the boards. It matches its
+// Kind.
 type Error struct {
 	Kind   error
 	Host   string
 	Detail string // may be ""
+	OldKey OldKey // zero unless a host key has changed
 }
 
 func (e *Error) Error() string {
@@ -29,17 +34,36 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Kind }
 
+// OldKey is a host key that ssh has stored, and that the host no longer shows.
+type OldKey struct {
+	Name string // under which it is stored. It may be that of a jump host
+	File string
+}
+
+// Removal returns the command that removes the key, and keeps a copy of the file.
+func (k OldKey) Removal() string {
+	return "ssh-keygen -f " + quote.Shell(k.File) + " -R " + quote.Shell(k.Name)
+}
+
+// changedKey matches the end of ssh's warning.
+var changedKey = regexp.MustCompile(`Offending \S+ key in (/.+):\d+\s(?s:.*)[Hh]ost key for (\S+) has changed and `)
+
 // loginFailure classifies what ssh has printed before it ended. Its exit status is 255 for every failure, and its
 // messages are not translated.
 func loginFailure(host, printed string, mayAsk bool) *Error {
+	if m := changedKey.FindStringSubmatch(printed); m != nil {
+		return &Error{Kind: ErrLogin, Host: host, OldKey: OldKey{Name: m[2], File: m[1]},
+			Detail: "the host key of " + m[2] + " has changed since your last login"}
+	}
 	lines := strings.FieldsFunc(printed, func(r rune) bool { return r == '\r' || r == '\n' })
 	for _, line := range slices.Backward(lines) {
 		for _, sign := range []string{"Permission denied (", "Too many authentication failures",
 			"Host key verification failed", "No supported authentication methods"} {
 			if strings.Contains(line, sign) && mayAsk {
-				return &Error{ErrLogin, host, line}
+				return &Error{Kind: ErrLogin, Host: host, Detail: line}
 			} else if strings.Contains(line, sign) {
-				return &Error{ErrLogin, host, "only a command's first attempt can ask for a password: " + line}
+				return &Error{Kind: ErrLogin, Host: host,
+					Detail: "only a command's first attempt can ask for a password: " + line}
 			}
 		}
 	}
@@ -50,7 +74,7 @@ func loginFailure(host, printed string, mayAsk bool) *Error {
 		lines = lines[:i]
 	}
 	last := strings.TrimPrefix(strings.Join(lines[max(0, len(lines)-2):], "; "), "ssh: ")
-	return &Error{ErrConnect, host, cmp.Or(last, "ssh has ended without a message")}
+	return &Error{Kind: ErrConnect, Host: host, Detail: cmp.Or(last, "ssh has ended without a message")}
 }
 
 // openFailures returns the host's reasons for the connections that it has not opened. ssh only prints them.
@@ -63,11 +87,16 @@ func openFailures(printed string) (reasons []string) {
 	return reasons
 }
 
+// NotOpenedError is the reason why a tunnel's host cannot connect to an address.
+type NotOpenedError string
+
+func (e NotOpenedError) Error() string { return string(e) }
+
 func openFailure(host, reason string) error {
 	if strings.HasPrefix(reason, "administratively prohibited") {
 		return &Error{Kind: ErrForbidden, Host: host}
 	}
-	return errors.New(strings.ToLower(strings.TrimPrefix(reason, "connect failed: ")))
+	return NotOpenedError(strings.ToLower(strings.TrimPrefix(reason, "connect failed: ")))
 }
 
 // dialFailure explains a connection that the host has not opened, from what ssh has printed meanwhile. That may concern

@@ -1,14 +1,11 @@
 package via
 
 import (
-	"context"
 	"os/exec"
 	"regexp"
 	"strings"
 	"time"
 	"unicode"
-
-	"muster/internal/quote"
 )
 
 // ValidHost reports whether ssh would take a text for a host, and could not take any part of it for an option.
@@ -45,34 +42,4 @@ func targetOf(environ []string, host string) target {
 	}
 	return target{user: values["user"], name: values["hostname"], port: values["port"],
 		forks: values["forkafterauthentication"] == "yes"}
-}
-
-// JumpOptions returns the options with which ssh reaches a host at the site over this tunnel's login. That host may be
-// the tunnel's own.
-func (t *Tunnel) JumpOptions(ctx context.Context, host string) ([]string, error) {
-	m, err := t.ready(ctx)
-	if err != nil {
-		return nil, err
-	}
-	// If the master has gone, ssh would connect by itself. ProxyCommand=false prevents that.
-	if own := t.target(); own.name != "" && own == targetOf(t.config.Environ, host) {
-		return []string{"-S", m.socket, "-o", "ControlMaster=no", "-o", "ProxyCommand=false"}, nil
-	}
-	// A shared connection of the user may lead to the same address at another site.
-	return []string{"-S", "none", "-o",
-		"ProxyCommand=ssh -F /dev/null -S " + quote.Shell(m.socket) + " -o ProxyCommand=false -W '[%h]:%p' site"}, nil
-}
-
-// NotOpened explains the failure of an ssh that was run with JumpOptions, which is not told why the host has not opened
-// its connection. It returns nil if that ssh has failed for another reason.
-func (t *Tunnel) NotOpened(ctx context.Context, printed string) error {
-	m, err := t.ready(ctx)
-	if err != nil {
-		return err
-	}
-	reasons := openFailures(m.printedSince(0))
-	if len(reasons) == 0 || !strings.Contains(printed, "Stdio forwarding request failed") {
-		return nil
-	}
-	return openFailure(m.host, reasons[len(reasons)-1])
 }

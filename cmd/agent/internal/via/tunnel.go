@@ -1,9 +1,11 @@
-// Package via opens TCP connections at another site, through one login with the system's ssh.
+// Package via runs the system's ssh. A [Tunnel] opens TCP connections at another site through one login, and a
+// [Session] runs a shell on a host.
 //
-// ssh runs as a control master without a session, so the host needs no shell, and nothing is run there. The master's
+// A tunnel's ssh runs as a control master without a session, so the host needs no shell, and nothing is run there. The master's
 // socket is in a private directory, and no port is opened on this computer. Each connection is requested on that
 // socket, as "ssh -W" would do. OpenSSH cannot serve SOCKS on a Unix socket, and a forwarded socket would not tell
-// whether the connection at the site was established.
+// whether the connection at the site was established. "ssh -W" itself tells that only in its debug messages, and would
+// cost a process for each connection.
 package via
 
 import (

@@ -193,29 +193,67 @@ func TestSaysSoIfALaterLoginWouldHaveToAsk(t *testing.T) {
 	eventually(t, "the user is told", func() bool { return len(notes) > 0 && strings.Contains(<-notes, "repeat it") })
 }
 
-func TestJumpOptionsShareTheLogin(t *testing.T) {
+// greetAt runs a command on a host, and returns why the login has failed, if it has.
+func greetAt(t *testing.T, host string, tunnel *Tunnel) error {
+	s := must(StartSession(t.Context(), Config{Host: host, Environ: os.Environ()}, tunnel))
+	io.WriteString(s.In, "echo hello\n")
+	s.In.Close()
+	said := must(io.ReadAll(s.Out))
+	if s.Wait(); bytes.Contains(said, []byte("hello")) {
+		return nil
+	}
+	return s.LoginFailure(t.Context())
+}
+
+func TestSessionsShareTheLogin(t *testing.T) {
 	for host, logins := range map[string]int{"site": 1, "inner": 2} {
 		t.Run(host, func(t *testing.T) {
 			site := viatest.Start(t)
-			options := must(open(t, "site").JumpOptions(t.Context(), host))
-			said, err := exec.Command("ssh", append(options, "-o", "RemoteCommand=none", "-o", "ClearAllForwardings=yes",
-				host, "echo hello")...).CombinedOutput()
-			if !strings.Contains(string(said), "hello") || site.Logins() != logins {
-				t.Errorf("%d logins, want %d: %v: %s", site.Logins(), logins, err, said)
+			if err := greetAt(t, host, open(t, "site")); err != nil || site.Logins() != logins {
+				t.Errorf("%d logins, want %d: %v", site.Logins(), logins, err)
 			}
 		})
 	}
 }
 
-func TestJumpHostThatForbidsForwarding(t *testing.T) {
-	viatest.Start(t, "AllowTcpForwarding no")
-	tunnel := open(t, "site")
-	said, err := exec.Command("ssh", append(must(tunnel.JumpOptions(t.Context(), "inner")), "inner", "true")...).CombinedOutput()
-	if why := tunnel.NotOpened(t.Context(), string(said)); err == nil || !errors.Is(why, ErrForbidden) {
-		t.Errorf("ssh: %v, because %v", err, why)
+func TestSessionNamesTheHostThatRefuses(t *testing.T) {
+	for host, c := range map[string]struct {
+		config, refusing string
+		kind             error
+	}{
+		"inner":        {"AllowTcpForwarding no", "site", ErrForbidden},
+		"nobody@inner": {"DenyUsers nobody", "nobody@inner", ErrLogin},
+	} {
+		t.Run(host, func(t *testing.T) {
+			viatest.Start(t, c.config)
+			err := greetAt(t, host, open(t, "site"))
+			if got, ok := errors.AsType[*Error](err); !ok || got.Kind != c.kind || got.Host != c.refusing {
+				t.Errorf("got %v", err)
+			}
+		})
 	}
-	if why := tunnel.NotOpened(t.Context(), "Permission denied (publickey)."); why != nil {
-		t.Errorf("the next host's refused login is explained by: %v", why)
+}
+
+func TestRemovalOfAChangedKeyKeepsTheOthers(t *testing.T) {
+	site := viatest.Start(t)
+	in := func(name string) string { return filepath.Join(site.Dir, name) }
+	want := OldKey{Name: fmt.Sprintf("[127.0.0.1]:%d", site.Port), File: in("known hosts")}
+	other := "elsewhere " + string(must(os.ReadFile(in("id.pub"))))
+	config := fmt.Sprintf("StrictHostKeyChecking accept-new\nUserKnownHostsFile %q\n", want.File)
+	if err := errors.Join(os.WriteFile(want.File, []byte(other+strings.Replace(other, "elsewhere", want.Name, 1)), 0o600),
+		os.WriteFile(in("ssh_config"), append([]byte(config), must(os.ReadFile(in("ssh_config")))...), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	for _, err := range []error{greetAt(t, "site", nil), open(t, "site").LogIn(t.Context())} {
+		if got, ok := errors.AsType[*Error](err); !ok || got.Kind != ErrLogin || got.OldKey != want {
+			t.Fatalf("got %#v", err)
+		}
+	}
+	if said, err := exec.Command("sh", "-c", want.Removal()).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, said)
+	}
+	if err, kept := greetAt(t, "site", nil), must(os.ReadFile(want.File)); err != nil || !bytes.Contains(kept, []byte(other)) {
+		t.Errorf("afterwards: %v, with the keys\n%s", err, kept)
 	}
 }
 

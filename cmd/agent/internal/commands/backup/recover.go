@@ -144,11 +144,12 @@ func (g *Group) planRecovery(ctx context.Context, how control.Recovery, shown st
 		return source, "", err
 	}
 	r := g.Reader().Hearing(source.Name)
-	worded := output.ForReader(r, source)
-	if len(source.LackDetails) == len(source.Lacks) {
-		for i, p := range source.LackDetails {
-			worded.Lacks[i] = r.Problem(p)
+	worded := output.Escaped(source)
+	for i, lack := range worded.Lacks {
+		if len(source.LackDetails) == len(source.Lacks) {
+			lack = r.Problem(source.LackDetails[i])
 		}
+		worded.Lacks[i] = r.Reported(lack)
 	}
 	return source, plan + recoveryPlanText(worded, how, shown), nil
 }
@@ -226,7 +227,8 @@ func (g *Group) recoverEtcd(ctx context.Context, o cli.OperationOptions, how con
 			given = !errors.Is(err, control.ErrRefused)
 			return err
 		},
-		Done: progress.over, Progress: recoveryProgressText,
+		Done:     progress.over,
+		Progress: func(s control.Status) string { return g.Reader().Reported(recoveryProgressText(s)) },
 		Verify: func() error {
 			if progress.overtaken {
 				given = false

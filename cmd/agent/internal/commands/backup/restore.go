@@ -213,8 +213,9 @@ func (g *Group) restore(ctx context.Context, operation *retry.KeyOperation, how 
 	if n > shownKeys {
 		fmt.Fprintf(g.Stdout, "  … and %d more\n", n-shownKeys)
 	}
-	if err := would.Err(); err != nil {
-		return err
+	if refusal := problem.Refused(would.Err()); refusal.ID != "" {
+		refusal.Fault = g.Reader().Reported(refusal.Fault)
+		return refusal.Err()
 	}
 	if would.NoLog {
 		fmt.Fprintln(g.Stdout, "The raft log of the old data is missing or damaged, so its last writes may be missing.")
@@ -436,5 +437,5 @@ const restartPatience = 5 * time.Minute
 // showWaits returns a context that prints a line whenever a restore begins to wait.
 func (g *Group) showWaits(ctx context.Context) context.Context {
 	say := g.ProgressLines()
-	return control.OnWait(ctx, func(why error) { say(g.Reader().Problem(problem.Of(why))) })
+	return control.OnWait(ctx, func(why error) { say(g.Reader().Reported(g.Reader().Problem(problem.Of(why)))) })
 }

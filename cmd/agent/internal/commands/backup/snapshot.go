@@ -343,7 +343,7 @@ to the SD card delays etcd's writes.`,
 					return err
 				}
 				if len(list.Here) == 0 {
-					return exit.Fail("this board has no snapshots to test",
+					return exit.Fail(g.Reader().Board()+" has no snapshots to test",
 						problem.Hint(`take one with "agent snapshot save", and run the test again. `+
 							`Other boards may already have one: see "agent snapshot list"`))
 				}

@@ -127,19 +127,19 @@ func (g *Group) newestVerified(ctx context.Context, path string) (control.Snapsh
 		return k.Verified() && k.Cluster == control.Known(status.Cluster.ID)
 	})
 	if i < 0 {
-		return s, exit.New(exit.Failed, fmt.Errorf("%v. This board has no verified snapshot to export instead, so "+
-			"nothing was exported", why),
+		return s, exit.New(exit.Failed, fmt.Errorf("%v. There is no verified snapshot on %s to export instead, so "+
+			"nothing was exported", why, g.Reader().Board()),
 			problem.Hint(`find a board that has one with "agent snapshot list", and run the export on that board`))
 	}
 	if age := status.BackupAge; age != nil && age.Copy.Revision != nil && list.Here[i].Revision < *age.Copy.Revision {
 		// It might replace that copy at the destination.
-		return s, exit.New(exit.Failed, fmt.Errorf("%v. The newest verified snapshot on this board is older than the "+
-			"existing external copy", why),
+		return s, exit.New(exit.Failed, fmt.Errorf("%v. The newest verified snapshot on %s is older than the "+
+			"existing external copy", why, g.Reader().Board()),
 			problem.Hint(`nothing was exported. Run "agent doctor" to see what is wrong `+
 				"with the cluster"))
 	}
 	s = list.Here[i]
-	fmt.Fprintln(g.Stderr, quote.Text(g.Reader().Problem(problem.Of(why))+g.Reader().Fact(". Exporting this board's snapshot "+s.Name+
-		" instead")))
+	fmt.Fprintln(g.Stderr, quote.Text(g.Reader().Problem(problem.Of(why))+". Exporting "+g.Reader().Board()+
+		"'s snapshot "+s.Name+" instead"))
 	return s, g.fetchStored(ctx, s, path)
 }

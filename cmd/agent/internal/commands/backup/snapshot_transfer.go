@@ -33,7 +33,7 @@ func (g *Group) takeFile(ctx context.Context, path string) (control.Snapshot, er
 	if s, unknown := g.Client().Status(ctx); unknown == nil && s.Cluster.Quorum != nil && !*s.Cluster.Quorum {
 		return control.Snapshot{}, errNoQuorum()
 	}
-	why := g.Reader().Fact(problem.Of(err).Fault)
+	why := problem.Of(err).Fault
 	if problem.Refused(err).Remedy.Cause == problem.RemoteNoChanges.Code {
 		why = "the board's version of Muster cannot prepare a download"
 	}

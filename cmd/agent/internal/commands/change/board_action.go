@@ -3,7 +3,6 @@ package change
 import (
 	"cmp"
 	"context"
-	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -39,11 +38,11 @@ func (g *Group) rebootFromLaptop(ctx context.Context, o allOptions) error {
 	}
 	before := r.Before
 	if p := (reboot.Options{}).DiskRefusal(before.Status); p.ID != "" {
-		return exit.Decline(p)
+		return exit.On(r.Name, exit.Decline(p))
 	}
-	question := "This board will reboot as soon as the cluster can spare it." + output.HandOverText(before.Status)
+	question := r.Name + " will reboot as soon as the cluster can spare it." + output.HandOverText(before.Status)
 	if reboot.StopsCluster(before.Status) {
-		question = "This board will reboot. The cluster will be unavailable until it is back, because it is the only voter."
+		question = r.Name + " will reboot. The cluster will be unavailable until it is back, because it is the only voter."
 		if before.Status.PostgreSQL != nil {
 			question += " PostgreSQL will take no writes meanwhile."
 		}
@@ -60,9 +59,9 @@ func (g *Group) rebootFromLaptop(ctx context.Context, o allOptions) error {
 		return err
 	}
 	if fault != "" {
-		return r.Say("This board has rebooted and is back online, but its disk " + fault)
+		return r.Say(r.Name + " has rebooted and is back online, but its disk " + fault)
 	}
-	return r.Say("This board has rebooted, and is back online")
+	return r.Say(r.Name + " has rebooted, and is back online")
 }
 
 // rolloutActCommand is the process of muster-action.service.
@@ -87,8 +86,8 @@ func (g *Group) rolloutActCommand() *cobra.Command {
 	}
 }
 
-func (g *Group) runAction(ctx context.Context, a signed.Action, progress io.Writer) error {
-	g.Stdout = io.MultiWriter(progress, g.Stdout)
+func (g *Group) runAction(ctx context.Context, a signed.Action, progress func(string)) error {
+	g.OnProgress = progress
 	switch a.Verb {
 	case signed.Reboot:
 		return g.reboot(ctx, reboot.Options{Timeout: a.Timeout, FromLaptop: true})

@@ -103,7 +103,7 @@ func (g *Group) readApplied(ctx context.Context, file string) (p *profiles.Profi
 		file = cli.InputName
 		text, err = g.InputProfile(ctx)
 	} else if text, err = profiles.Read(file); errors.Is(err, fs.ErrNotExist) {
-		err = exit.Usage(problem.Hint(`check the file name, or run "agent profile show" to print this board's `+
+		err = exit.Usage(problem.Hint(`check the file name, or run "agent profile show" to print the board's `+
 			"settings"), "%w", err)
 	}
 	if err != nil {
@@ -165,7 +165,7 @@ func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 	var shown strings.Builder
 	shown.WriteString(changesText(differences, fleet))
 	for _, caution := range p.Cautions(fleet.Boards, fleet.Voters) {
-		shown.WriteString(caution + ".\n")
+		shown.WriteString(caution.String() + ".\n")
 	}
 	return g.rollOut(ctx, o, fleet, request, shown.String())
 }
@@ -231,7 +231,7 @@ func (g *Group) profileBack(ctx context.Context, o applyOptions) error {
 	}
 	p, err := file.Overlaid(file.Ruling(restored, nil))
 	if err != nil {
-		return fmt.Errorf("nothing was rolled back, because the previous settings conflict with this board's profile "+
+		return fmt.Errorf("nothing was rolled back, because the previous settings conflict with the board's profile "+
 			"file: %w", err)
 	}
 	before := fmt.Sprint("settings revision ", fleet.Editions.Previous.Number)

@@ -137,8 +137,8 @@ func planSet(typed settings.Values, fleet fleetwide.Fleet) (setPlan, error) {
 	}
 	plan.text = changesText(differences, fleet)
 	for _, caution := range first.Cautions(fleet.Boards, fleet.Voters) {
-		if key, _, _ := strings.Cut(caution, ":"); plan.named[key] != "" {
-			plan.text += caution + ".\n"
+		if plan.named[caution.Key] != "" {
+			plan.text += caution.String() + ".\n"
 		}
 	}
 	plan.text += sideEffects(fleet.Reports)

@@ -76,16 +76,16 @@ To start a rollout, run "agent profile set KEY=VALUE",
 // rolloutText is the progress for a person.
 func rolloutText(p control.Rollout, r wording.Reader) string {
 	p.Text = r.Problem(p.Problem())
-	p = output.ForReader(r, p)
+	p = output.Escaped(p)
 	var b strings.Builder
 	field := output.FieldWriter(&b, output.Palette(false))
 	field("rollout", p.Text)
 	if p.Hint != "" {
 		field("hint", r.Remedy(p.Remedy()))
 	}
-	field("step", p.Why)
+	field("step", r.Reported(p.Why))
 	if p.Probation != nil {
-		field("probation", r.Fact(p.Probation.String()))
+		field("probation", r.Reported(p.Probation.String()))
 	}
 	if p.Edition > 0 {
 		field("settings", fmt.Sprintf("revision %d", p.Edition))
@@ -243,7 +243,7 @@ func (g *Group) resume(ctx context.Context, cancel bool, nothing string) error {
 	for i, line := range done {
 		done[i] = plain.Capital(line)
 	}
-	return g.Println(output.Printable(cmp.Or(strings.Join(output.ForReader(g.Reader(), done), "\n"),
+	return g.Println(output.Printable(cmp.Or(strings.Join(output.Escaped(done), "\n"),
 		plain.Capital(nothing))))
 }
 

@@ -64,7 +64,7 @@ func TestAppliedTextLeavesOutLateBoards(t *testing.T) {
 func TestRolloutTextNamesTheBoardOnALaptop(t *testing.T) {
 	p := control.Rollout{State: rollout.Idle, Probation: &rollout.ProbationState{Version: "2", Before: "1", Left: 60}}
 	text := rolloutText(p, wording.Reader{Profile: "lab.yaml", Speaker: "pi-1"})
-	if !strings.Contains(text, "pi-1 rolls back to 1") {
+	if !strings.Contains(text, "pi-1 reports: version 2 ") {
 		t.Error(text)
 	}
 }

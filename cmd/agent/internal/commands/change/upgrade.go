@@ -120,7 +120,7 @@ func (u upgradePrompts) ConfirmUpgrade(ctx context.Context, s control.Status, ol
 		action = "will be downgraded"
 	}
 	text := fmt.Sprintf("%s %s from version %s to %s as soon as no other board holds the rollout lock, which makes "+
-		"boards take turns. If it fails its health check, it is rolled back automatically.", output.ThisBoard(s),
+		"boards take turns. If it fails its health check, it is rolled back automatically.", output.ThisBoard(s, u.Reader()),
 		action, old.Version, next.Version)
 	if s.Board.Role == "voter" && len(s.Members) == 1 {
 		text += " It is the only voter, so the cluster stops while its etcd restarts."

@@ -177,7 +177,7 @@ func TestEnvWithCertificate(t *testing.T) {
 		"a path":     {secured, "--cert ../web", exit.BadUsage, "hint: specify only the certificate's name"},
 		"no TLS":     {envAccesses[2].access, "--cert web", exit.Failed, "this fleet does not use certificates"},
 		"no page": {control.Access{Endpoints: secured.Endpoints}, "--format prometheus", exit.Failed,
-			"this board does not serve a dashboard"},
+			"the board does not serve a dashboard"},
 		"unknown": {secured, "--format toml", exit.BadUsage, "accepted: sh, dotenv, json"},
 	} {
 		t.Run(name, func(t *testing.T) {

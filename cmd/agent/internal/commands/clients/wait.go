@@ -116,7 +116,7 @@ func (g *Group) wait(ctx context.Context, what string, timeout time.Duration, do
 	case last != nil && done(*last):
 		if clause := output.OutageClause(*last); clause != "" && output.HasQuorum(*last) {
 			fmt.Fprintf(g.Stderr, "agent: wait: warning: %s\n  hint: to wait until writes work, run %s\n",
-				output.ForReader(g.Reader(), clause),
+				g.Reader().Reported(output.Escaped(clause)),
 				g.Reader().Quoted("agent wait --for writes"))
 		}
 		return nil
@@ -137,5 +137,6 @@ func (g *Group) wait(ctx context.Context, what string, timeout time.Duration, do
 	if what == "quorum" && output.OutageClause(*last) != "" && !output.HasQuorum(*last) {
 		missed = fmt.Sprint("timed out after ", timeout) // the headline says that there is none
 	}
-	return exit.New(exit.Timeout, fmt.Errorf("%s: %s", missed, output.WaitText(*last)), output.NextHint(*last))
+	return exit.New(exit.Timeout, fmt.Errorf("%s: %s", missed, g.Reader().Reported(output.WaitText(*last))),
+		output.NextHint(*last))
 }

@@ -25,7 +25,7 @@ func diagnosisText(d diagnosis, verbose bool, r wording.Reader, p output.Palette
 		d.Health.Text += ". The following are only precautions"
 	}
 	if d.Health.Text != "" && d.Health.Text != d.Findings[0].Fault {
-		headline = healthText(output.ForReader(r, d.Health), doctorWidth, p)
+		headline = healthText(d.Health, r, doctorWidth, p)
 	}
 	var b strings.Builder
 	for _, f := range d.Findings {
@@ -34,7 +34,7 @@ func diagnosisText(d diagnosis, verbose bool, r wording.Reader, p output.Palette
 		}
 		label, paint := gradeLabel(f.Grade, p)
 		r := r.Hearing(f.Speaker)
-		text := strings.Join(output.Wrap(fmt.Sprintf("%-6s  %s", label, r.Fact(f.Fault)), doctorWidth, "        "),
+		text := strings.Join(output.Wrap(fmt.Sprintf("%-6s  %s", label, f.Fault), doctorWidth, "        "),
 			"\n")
 		b.WriteString(paint(label) + text[len(label):] + "\n")
 		for _, help := range r.Lines(f.Remedy) {

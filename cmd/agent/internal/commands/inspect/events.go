@@ -159,7 +159,14 @@ func showAll(events []control.Event, last uint64, show func(control.Event) error
 // TitleWidth is the length of the longest title, so that later events line up with those already printed.
 const TitleWidth = 21
 
-func (g *Group) printEvent(e control.Event) error { return g.printEventOf(g.Reader(), "", e) }
+// printEvent names the board on a laptop, as for the events of all boards.
+func (g *Group) printEvent(e control.Event) error {
+	r, label := g.Reader(), ""
+	if g.Laptop.Fleet != nil {
+		label = r.Board() + "  "
+	}
+	return g.printEventOf(r, label, e)
+}
 
 // printEventOf prints an event of the reader's board, with a label before its text.
 func (g *Group) printEventOf(r wording.Reader, label string, e control.Event) error {
@@ -173,7 +180,7 @@ func (g *Group) printEventOf(r wording.Reader, label string, e control.Event) er
 		fact = plain.Error(fact) // events.jsonl may have it unchanged
 	}
 	text := fmt.Sprintf("%s %s %-*s %s", e.At.In(g.Now().Location()).Format(time.DateTime), sign, TitleWidth,
-		output.Escaped(e).Title(), output.Escaped(label)+output.ForReader(r, fact))
+		output.Escaped(e).Title(), output.Escaped(label+fact))
 	if hint := r.Remedy(remedy); hint != "" {
 		text += "; " + hint
 	}

@@ -144,7 +144,7 @@ func TestEventsThatMentionACommandGiveNoAdvice(t *testing.T) {
 	laptop := wording.Reader{Profile: "lab.yaml", Speaker: "pi-1",
 		Boards: []wording.Board{{ID: "b1", Name: "pi-1", Address: "10.0.0.1"}}}
 	for text, want := range map[string]string{
-		"as a result of `agent join`, this board changed": "as a result of `agent join`, pi-1 changed\n",
+		"as a result of `agent join`, this board changed": "as a result of `agent join`, this board changed\n",
 		"pi-2 was removed with `agent forget`":            "pi-2 was removed with `agent forget`\n",
 		// events.jsonl may have a warning with its remedy, and without steps.
 		"`agent adopt` failed; run `agent doctor`": "`agent adopt` failed; run `agent doctor`\n",

@@ -68,14 +68,14 @@ func (g *Group) dumpState(ctx context.Context) error {
 
 // explainText puts an explanation into plain sentences.
 func explainText(e control.Explanation, r wording.Reader, now time.Time) string {
-	e = output.ForReader(r, e)
+	e = output.Escaped(e)
 	name := output.OrDash(e.Board)
 	if r.Profile == "" {
 		name = "this board, " + name
 	}
 	var b strings.Builder
 	if headline := e.Headline(); headline != "" {
-		fmt.Fprintf(&b, "%s\n\n", output.Sentence(headline))
+		fmt.Fprintf(&b, "%s\n\n", r.Reported(output.Sentence(headline)))
 	}
 	fmt.Fprintf(&b, "State of %s: %s, %s.\n", name,
 		output.OrDash(control.StateWords(e.State, e.Role)), sinceText(e.Since, now))

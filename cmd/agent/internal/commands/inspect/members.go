@@ -30,18 +30,19 @@ func (g *Group) membersCommand() *cobra.Command {
 				}
 			}
 			if s.Members == nil && s.Outage != nil {
-				return exit.Fail(output.OutageClause(output.Escaped(s)), s.Outage.Remedy())
+				return exit.Fail(g.Reader().Reported(output.OutageClause(output.Escaped(s))), s.Outage.Remedy())
 			}
 			if s.Members == nil {
 				return exit.New(exit.Failed,
-					fmt.Errorf("cannot list the members without a response from a quorum: %s", s.Board.Why),
+					fmt.Errorf("cannot list the members without a response from a quorum: %s",
+						g.Reader().Reported(s.Board.Why)),
 					problem.Hint(`run "agent status" for details`))
 			}
 			if format == "json" {
 				return nil
 			}
 			var b strings.Builder
-			b.WriteString(outageText(output.ForReader(g.Reader(), s), g.Reader(), output.Palette(g.Colour(g.Stdout))))
+			b.WriteString(outageText(output.Escaped(s), g.Reader(), output.Palette(g.Colour(g.Stdout))))
 			writeMembers(&b, output.Escaped(s))
 			_, err = io.WriteString(g.Stdout, b.String())
 			return err

@@ -46,7 +46,7 @@ all boards. "http://127.0.0.1:7980/" keeps working on the board.`,
 				return err
 			}
 			if g.Laptop.Fleet != nil && (s.Board.Page == nil || !strings.HasPrefix(*s.Board.Page, "https:")) {
-				return exit.Fail("this board does not serve its dashboard to the network",
+				return exit.Fail(g.Reader().Board()+" does not serve its dashboard to the network",
 					problem.Hint(`to open the dashboard on this computer, run "agent page --serve"`))
 			}
 			if s.Board.Page == nil {

@@ -9,8 +9,11 @@ import (
 )
 
 // healthText opens status and doctor. width is 0 for one line.
-func healthText(h control.Health, width int, p output.Palette) string {
+func healthText(h control.Health, r wording.Reader, width int, p output.Palette) string {
 	text := output.Sentence(h.Text)
+	if h.Level != control.LevelOK { // scripts look for the opening words "All is well"
+		text = r.Reported(text)
+	}
 	if width > 0 {
 		text = strings.Join(output.Wrap(text, width, ""), "\n")
 	}
@@ -32,21 +35,13 @@ func outageText(s control.Status, r wording.Reader, p output.Palette) string {
 		return ""
 	}
 	var text strings.Builder
-	text.WriteString(p.Bad(output.Sentence(headline)) + "\n")
+	text.WriteString(p.Bad(r.Reported(output.Sentence(headline))) + "\n")
 	// A standby's own hint knows nothing of the voters' memory.
 	if o := s.Outage; o != nil && o.Hint != "" &&
 		(s.Board.Hint == "" || o.Cause == control.OutageMemory && s.Board.Hint != o.Hint) {
 		for step := range strings.Lines(r.List(o.Remedy(), 0)) {
-			text.WriteString(output.Sentence(capitalized(step, r)) + "\n")
+			text.WriteString(output.Sentence(output.Capitalized(step, s)) + "\n")
 		}
 	}
 	return text.String() + "\n"
-}
-
-// capitalized begins a sentence with a capital letter, unless its first word is a name.
-func capitalized(text string, r wording.Reader) string {
-	if strings.HasPrefix(text, "etcd") || r.Profile != "" && strings.HasPrefix(text, r.Board()) {
-		return text
-	}
-	return strings.ToUpper(text[:1]) + text[1:]
 }

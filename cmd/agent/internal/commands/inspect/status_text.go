@@ -34,12 +34,12 @@ func statusText(s control.Status, r wording.Reader, now time.Time, p output.Pale
 
 // text shows the headline, the problems with their next steps, the boards, and a summary.
 func (l statusLayout) text(s control.Status) string {
-	shown, d := output.ForReader(l.reader, s), output.ForReader(l.reader, doctor.OfStatus(s))
+	shown, d := output.Escaped(s), output.Escaped(doctor.OfStatus(s))
 	if s.Rollout != nil {
 		shown.Rollout.Text = quote.Text(l.reader.Problem(s.Rollout.Problem()))
 	}
 	s = shown
-	above := paragraphs(cmp.Or(outageText(s, l.reader, l.palette), healthText(d.Health, 0, l.palette)),
+	above := paragraphs(cmp.Or(outageText(s, l.reader, l.palette), healthText(d.Health, l.reader, 0, l.palette)),
 		l.problems(s, d))
 	below := l.summary(s)
 	const spare = 3 // a blank line on each side of the table, and one for the cursor

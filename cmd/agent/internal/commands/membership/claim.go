@@ -54,8 +54,9 @@ func (g *Group) planClaim(before control.Status, yes bool) (question string, wha
 	case problem.RestoredByHand.Code, problem.FleetsClusterSilent.Code: // the question would promise to start etcd
 		return "", what, exit.Refuse(before.Board.Why+", so a claim would not start etcd", before.Board.Remedy())
 	}
-	text := dataQuestion(before, "If you continue, this command will mark the data on the disk as belonging to this board, and start etcd from "+
-		"that data.")
+	board := g.Reader().Board()
+	text := dataQuestion(before, g.Reader(), "If you continue, this command will mark the data on the disk as "+
+		"belonging to "+board+", and start etcd from that data.")
 	if !slices.ContainsFunc(before.Boards, func(b control.BoardSeen) bool {
 		return b.Alive && b.ID != before.Board.ID
 	}) {
@@ -63,7 +64,7 @@ func (g *Group) planClaim(before control.Status, yes bool) (question string, wha
 			"Make sure that none does: if this SD card is a copy, the board with the original must stay off."
 	}
 	return text, cli.Operation{Send: g.Sender(control.Claim), Done: claimed,
-		Success: "The data now belongs to this board", Incomplete: "this board has not claimed the data on its disk"}, nil
+		Success: "The data now belongs to " + board, Incomplete: board + " has not claimed the data on its disk"}, nil
 }
 
 // claimed tells whether the board takes the data on its disk for its own.

@@ -8,6 +8,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/problem"
+	"muster/internal/wording"
 )
 
 // needless returns a refusal if the status shows that the agent would refuse to archive or claim the board's data, so
@@ -29,12 +30,12 @@ func needless(s control.Status, action string, ifWorking problem.Remedy) error {
 }
 
 // dataQuestion introduces the effect of yield or claim with the board's state.
-func dataQuestion(s control.Status, effect string) string {
+func dataQuestion(s control.Status, r wording.Reader, effect string) string {
 	if row := bootstrap.Row(s.Board.State); row == bootstrap.NoAddress || row == bootstrap.DiskReadOnly {
 		return effect + "\nWarning: that will not fix the board's current problem (" + s.Board.StateWords() + "). " +
 			`You probably want to answer no, and run "agent explain" to see what will.`
 	}
-	text := output.ThisBoard(s) + " reports: " + output.Sentence(s.Board.Why) + "\n" + effect
+	text := output.ThisBoard(s, r) + " reports: " + output.Sentence(s.Board.Why) + "\n" + effect
 	if !s.Board.Holding && slices.Contains(s.Board.WaitsFor, "cluster") {
 		text += "\nIf you are unsure, answer no and run \"agent status\" in a minute."
 	}

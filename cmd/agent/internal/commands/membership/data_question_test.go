@@ -8,6 +8,7 @@ import (
 	"muster/cmd/agent/internal/agenttest"
 	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/wording"
 )
 
 func TestNoQuestionBeforeARefusal(t *testing.T) {
@@ -34,7 +35,7 @@ func TestDataQuestionWarnsOfAnotherProblem(t *testing.T) {
 	for state, want := range map[string]bool{"damaged": false, "disk/read-only": true, "idle/no-address": true} {
 		s := agenttest.Damaged()
 		s.Board.State = state
-		if text := dataQuestion(s, "The effect."); strings.Contains(text, "will not fix") != want ||
+		if text := dataQuestion(s, wording.Reader{}, "The effect."); strings.Contains(text, "will not fix") != want ||
 			!strings.Contains(text, "The effect.") {
 			t.Errorf("%s: %s", state, text)
 		}

@@ -14,6 +14,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/problem"
+	"muster/internal/wording"
 )
 
 func (g *Group) leaveCommand() *cobra.Command {
@@ -76,7 +77,7 @@ func (g *Group) leave(ctx context.Context, o boardOptions) error {
 	if err := checkDatabaseMayLose(before); err != nil {
 		return err
 	}
-	announce, err := g.ConfirmOperation(ctx, o.Yes, leaveText(before))
+	announce, err := g.ConfirmOperation(ctx, o.Yes, leaveText(before, g.Reader()))
 	if err != nil {
 		return err
 	}
@@ -90,7 +91,7 @@ func (g *Group) leave(ctx context.Context, o boardOptions) error {
 }
 
 // leaveText says what is about to happen to whom.
-func leaveText(s control.Status) string {
+func leaveText(s control.Status, r wording.Reader) string {
 	does, cluster := "will leave its fleet", ""
 	if s.Fleet != nil {
 		does, cluster = "will leave", " cluster "+s.Fleet.Cluster
@@ -104,7 +105,7 @@ func leaveText(s control.Status) string {
 	if seats := output.SeatCount(s); seats != "" {
 		cluster += " (" + seats + ")"
 	}
-	return output.ThisBoard(s) + " " + does + cluster + ". It will not rejoin automatically." +
+	return output.ThisBoard(s, r) + " " + does + cluster + ". It will not rejoin automatically." +
 		output.HandOverText(s)
 }
 

@@ -53,7 +53,7 @@ func (g *Group) decideAboutData(ctx context.Context, o boardOptions, verb signed
 	}
 	question, what, err := plan(r.Before.Status)
 	if err != nil {
-		return err
+		return exit.On(r.Name, err)
 	}
 	err = r.Perform(ctx, o.Yes, question, o.Timeout, func(s control.ActionState) bool { return what.Done(s.Status) })
 	if err != nil {
@@ -69,28 +69,28 @@ func (g *Group) leaveFromLaptop(ctx context.Context, o boardOptions) error {
 		return err
 	}
 	if err := checkDatabaseMayLose(r.Before.Status); err != nil {
-		return err
+		return exit.On(r.Name, err)
 	}
 	var watch leaveWatch
 	var withdrawn error
-	err = r.Perform(ctx, o.Yes, leaveText(r.Before.Status), o.Timeout, func(s control.ActionState) bool {
+	err = r.Perform(ctx, o.Yes, leaveText(r.Before.Status, g.Reader()), o.Timeout, func(s control.ActionState) bool {
 		if !watch.ended(s.Status) {
 			return false
 		}
 		withdrawn = watch.failure(s.Status)
 		return true
 	})
-	if err = cmp.Or(err, withdrawn); err != nil {
+	if err = cmp.Or(err, exit.On(r.Name, withdrawn)); err != nil {
 		return err
 	}
 	board := g.Laptop.Subject
 	later := g.Reader().Quoted("agent forget " + board.Name)
-	text := "This board has left the fleet, and is no longer listed."
+	text := r.Name + " has left the fleet, and is no longer listed."
 	if !r.Before.Service {
-		text = "This board has left the fleet. Its agent is not running as a service, so it stays idle until you " +
+		text = r.Name + " has left the fleet. Its agent is not running as a service, so it stays idle until you " +
 			"stop it. Then run " + later + "."
 	} else if err := g.forgetOnceStopped(ctx, r.Before.Target.Board); err != nil {
-		text = fmt.Sprintf("This board has left the fleet, but is still listed: %s. Run %s later.",
+		text = fmt.Sprintf("%s has left the fleet, but is still listed: %s. Run %s later.", r.Name,
 			problem.Of(err).Fault, later)
 	}
 	if r.Before.Status.PostgreSQL != nil {

@@ -49,11 +49,11 @@ func (g *Group) planYield(before control.Status, yes bool) (question string, wha
 	if err := needless(before, "archive", problem.LeaveInstead.Remedy()); err != nil && !yes {
 		return "", what, err
 	}
-	text := dataQuestion(before, "If you continue, this command will move any etcd data that is still on this board to its archive, without "+
-		"deleting it. The board then stays in the fleet as an empty board.")
+	text := dataQuestion(before, g.Reader(), "If you continue, this command will move any etcd data that is still on "+
+		g.Reader().Board()+" to its archive, without deleting it. The board then stays in the fleet as an empty board.")
 	return text, cli.Operation{Send: g.Sender(control.Yield),
 		Done:       func(s control.Status) bool { return gaveUp(before, s) },
-		Success:    "Moved the data to the archive. This board stays in the fleet, without data",
+		Success:    "Moved the data to the archive. The board stays in the fleet, without data",
 		Incomplete: "the data has not been moved to the archive"}, nil
 }
 

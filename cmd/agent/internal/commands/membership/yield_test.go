@@ -33,7 +33,7 @@ func TestYield(t *testing.T) {
 				"This board, machine-1, reports: the data directory is damaged: a record of the log " +
 					"is torn.\nIf you continue, this command will move any etcd data that is still on this board to its archive, without deleting it",
 				"This board is a standby of cluster lab",
-				"Moved the data to the archive. This board stays in the fleet"}},
+				"Moved the data to the archive. The board stays in the fleet"}},
 		"nothing to give up": {before: agenttest.Healthy(), fake: &agenttest.Agent{Refuse: nothing}, code: exit.Refused,
 			err: "agent: yield: refused: " + nothing + "\n  hint: nothing was changed"},
 		"not known": {before: agenttest.Damaged(), fake: &agenttest.Agent{Fails: true}, code: exit.Failed,

@@ -14,6 +14,7 @@ import (
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/profilefile"
 	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/quote"
@@ -159,10 +160,8 @@ func (g *Group) finishedBefore(s control.Status, out *secretFile) bool {
 	if out.profile != nil {
 		text, p = out.text, out.profile
 	}
-	heading, _, _ := strings.Cut(string(text), "\n")
 	return g.Laptop.Fleet != nil && s.Fleet != nil && s.Fleet.Secret.Next == "" &&
-		s.Fleet.Secret.Name == p.SecretName() &&
-		strings.HasSuffix(heading, "by the order: rotate") // as stored by secretHeading
+		s.Fleet.Secret.Name == p.SecretName() && profilefile.OriginOf(text).Operation == "rotate"
 }
 
 const newSecretInUse = "All boards use the new secret"

@@ -66,7 +66,7 @@ func (f *secretFile) errExists() error {
 // secretHeading is the file's first line. Only the same operation may use the file again, because a board that is to be
 // expelled may know the secret of any other operation.
 func secretHeading(former string, operation ...string) string {
-	return profilefile.SecretHeading(former) + quote.Text(strings.Join(operation, " ")) + "\n"
+	return profilefile.Origin{Former: former, Operation: strings.Join(operation, " ")}.Heading()
 }
 
 // ownSecret names the secret that the command began with. On a laptop the fleet may have left it by an earlier run.

@@ -82,7 +82,7 @@ func (g *Group) renameFromLaptop(ctx context.Context, o cli.OperationOptions, ke
 		}
 	}
 	var renamed time.Time
-	if err := r.Perform(ctx, o.Yes, "This board will be renamed to "+name+".", o.Timeout, func(now control.ActionState) bool {
+	if err := r.Perform(ctx, o.Yes, r.Name+" will be renamed to "+name+".", o.Timeout, func(now control.ActionState) bool {
 		if now.Root.Ended && renamed.IsZero() {
 			renamed = time.Now()
 		}
@@ -90,5 +90,5 @@ func (g *Group) renameFromLaptop(ctx context.Context, o cli.OperationOptions, ke
 	}); err != nil {
 		return err
 	}
-	return r.Say("This board is now named " + name)
+	return r.Say(r.Name + " is now named " + name)
 }

@@ -88,7 +88,7 @@ func newFakeHost(t *testing.T, more ...files) fakeHost {
 }
 
 // install runs the command, and wants this exit code and these words in its output. A failure must change nothing.
-func (h fakeHost) install(code int, words string, args ...string) {
+func (h fakeHost) install(code int, words string, args ...string) (said string) {
 	h.t.Helper()
 	a := newTestApp(h.t)
 	a.Environ = append(a.Environ, "HOME="+h.home, "MUSTER_PROFILE="+h.profile, "MUSTER_TEST_ROOT="+h.root,
@@ -96,12 +96,13 @@ func (h fakeHost) install(code int, words string, args ...string) {
 	a.CacheDir = func() (string, error) { return h.home, nil }
 	before := h.read("changes") + h.read("etc/muster-application")
 	got, out, errs := a.Do(h.t, append([]string{"install", "pi", "--yes", "--package", h.home + "/a.deb"}, args...)...)
-	if said := out + errs; got != code || !strings.Contains(said, words) || strings.Contains(said, "mst1-") {
+	if said = out + errs; got != code || !strings.Contains(said, words) || strings.Contains(said, "mst1-") {
 		h.t.Fatalf("%q: exit %d, want %d and %q:\n%s", args, got, code, words, said)
 	}
 	if after := h.read("changes") + h.read("etc/muster-application"); code != exit.Done && after != before {
 		h.t.Errorf("the host was changed: %s", after)
 	}
+	return said
 }
 
 func (h fakeHost) read(name string) string {
@@ -244,11 +245,17 @@ func TestInstall_ApplicationOnAMember(t *testing.T) {
 }
 
 // Two sites often have the same addresses, and ssh stores a host's key under its address.
-func TestInstallExplainsAKeyFromAnotherSite(t *testing.T) {
-	newFakeHost(t, files{"bin/ssh": `#!/bin/sh
+func TestInstallExplainsChangedKeysOnce(t *testing.T) {
+	h := newFakeHost(t, files{"bin/ssh": `#!/bin/sh
+while [ "$1" != -- ]; do shift; done
 printf '%s\r\n' 'Offending ED25519 key in /home/me/.ssh/known_hosts:4' \
-	'Host key for 192.168.1.11 has changed and you have requested strict checking.' 'Host key verification failed.' >&2
-exit 255`}).install(exit.Failed, "HostKeyAlias")
+	"Host key for $2 has changed and you have requested strict checking." 'Host key verification failed.' >&2
+exit 255`})
+	said := h.install(exit.Failed, "has changed on pi, pi2", "pi2")
+	if strings.Count(said, "HostKeyAlias") != 1 || strings.Contains(said, "Offending") ||
+		!strings.Contains(said, "`ssh-keygen -f /home/me/.ssh/known_hosts -R pi2`") {
+		t.Errorf("got:\n%s", said)
+	}
 }
 
 func TestInstallEndsInARebuild(t *testing.T) {

@@ -96,7 +96,7 @@ func TestJoinFromBootRefused(t *testing.T) {
 	a = newTestApp(t)
 	code, _, errs = a.Do(t, "join", "--from-boot", "--boot-root", root, "--state-dir", state)
 	if want := "agent: join: " + file + `: this board belongs to cluster "home", but the profile is for cluster "lab"` +
-		"\n  hint: to keep this board in its current fleet, remove the file"; code != exit.Refused ||
+		"\n  hint: to keep the board in its current fleet, remove the file"; code != exit.Refused ||
 		!strings.HasPrefix(errs, want) {
 		t.Errorf("another fleet: exit %d\n%s", code, errs)
 	}

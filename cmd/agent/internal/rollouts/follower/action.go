@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"regexp"
-	"strings"
 	"syscall"
 
 	"muster/agent/placing"
@@ -23,8 +21,8 @@ import (
 type Actor struct {
 	ConfigDir, RunDir string
 	Boot              string // the ID of this boot
-	// Do runs the action's local command, which writes its lines to progress.
-	Do func(ctx context.Context, a signed.Action, progress io.Writer) error
+	// Do runs the action's local command, which passes its lines to progress.
+	Do func(ctx context.Context, a signed.Action, progress func(line string)) error
 }
 
 // Run handles the agent's request, if there is one. The result goes into the record, where the agent finds it.
@@ -75,7 +73,7 @@ func (f Actor) act(ctx context.Context, e signed.Envelope, r *recorder) error {
 	if a.Verb == signed.Reboot { // the other commands do not wait before they begin
 		go f.whenWithdrawn(ctx, e, interrupt)
 	}
-	return blameDisk(f.Do(ctx, a, r))
+	return blameDisk(f.Do(ctx, a, r.progress))
 }
 
 // blameDisk turns a write that the disk has refused into a refusal whose hint needs no login.
@@ -122,12 +120,7 @@ func (r *recorder) keep() error {
 	return wholefile.WriteSealed(wholefile.Reader{GID: -1, Mode: 0o644}, r.path, r.ActionRecord)
 }
 
-// elapsed matches the time before a line of progress. The laptop adds its own.
-var elapsed = regexp.MustCompile(`^[0-9.]+s +`)
-
-// Write records a line of progress.
-func (r *recorder) Write(line []byte) (int, error) {
-	r.Last.Progress = elapsed.ReplaceAllString(strings.TrimSpace(string(line)), "")
+func (r *recorder) progress(line string) {
+	r.Last.Progress = line
 	_ = r.keep() // the command matters more than its progress
-	return len(line), nil
 }

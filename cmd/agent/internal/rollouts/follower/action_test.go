@@ -24,9 +24,9 @@ func TestActor_RunsEachActionOnce(t *testing.T) {
 	b.must(os.Mkdir(filepath.Dir(signed.ActionRecordPath(b.RunDir)), 0o755))
 	var ran []signed.Verb
 	actor := Actor{ConfigDir: b.ConfigDir, RunDir: b.RunDir, Boot: "1",
-		Do: func(_ context.Context, a signed.Action, progress io.Writer) error {
+		Do: func(_ context.Context, a signed.Action, progress func(string)) error {
 			ran = append(ran, a.Verb)
-			fmt.Fprintln(progress, "   0.1s  Waiting")
+			progress("Waiting")
 			if a.Verb == signed.Leave {
 				return exit.New(exit.Timeout, io.EOF, "try again")
 			}
@@ -89,7 +89,7 @@ func TestActor_AWithdrawalInterruptsOnlyItsOwnReboot(t *testing.T) {
 			}
 		}
 		b.must(Actor{ConfigDir: b.ConfigDir, RunDir: b.RunDir, Boot: "1",
-			Do: func(ctx context.Context, _ signed.Action, _ io.Writer) error {
+			Do: func(ctx context.Context, _ signed.Action, _ func(string)) error {
 				if !waits(ctx) {
 					t.Error("the withdrawal of another request has interrupted the reboot")
 				}
