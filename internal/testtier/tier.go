@@ -32,7 +32,7 @@ func Long(t testing.TB) {
 func Extended(t testing.TB) {
 	t.Helper()
 	if !IsLong() {
-		t.Skipf("only `make extended` runs it; %s=1 turns it on", LongEnv)
+		t.Skipf("only the extended suite runs it; %s=1 turns it on", LongEnv)
 	}
 }
 

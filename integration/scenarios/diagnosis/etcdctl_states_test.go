@@ -30,6 +30,18 @@ func TestEtcdctl_ForgottenDowngrade(t *testing.T) {
 	f.SameData(b)
 }
 
+// TestEtcdctl_SecondVoterAddedByHand takes the quorum from a single voter, which etcd allows.
+func TestEtcdctl_SecondVoterAddedByHand(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 1)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	b := c.Leader
+	f.Insist(b, "etcdctl put kept yes && etcdctl member add new --peer-urls https://"+b.Address()+":9")
+	f.Insist(b, diagnosis.Prescribed(f, b, "lost-quorum", "agent recover --gone")+" --yes")
+	f.Await("it works again", f.Boards(), outside.Whole(1, 0), diagnosis.Lacks("member/unstarted", "voters/second-by-hand"))
+	f.MustHold(b, "kept", "yes")
+}
+
 func TestEtcdctl_HealedWithoutTheOwner(t *testing.T) {
 	testtier.Extended(t)
 	f := fleet.New(t, 3).Within(fleet.UntilTold)

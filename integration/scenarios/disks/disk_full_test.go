@@ -1,6 +1,7 @@
 package disks
 
 import (
+	"strings"
 	"testing"
 
 	"muster/integration/fleet"
@@ -8,6 +9,25 @@ import (
 	"muster/integration/scenarios/internal/diagnosis"
 	"muster/internal/testtier"
 )
+
+func TestDiskFull_NoInodes(t *testing.T) {
+	testtier.Long(t)
+	f, b, before, w := onDisk(t)
+	const litter = "/var/lib/muster/litter"
+	fill := "mkdir -p " + litter + " && cd " + litter + " && seq $(stat -f -c %c .) | xargs touch 2>/dev/null; sync -f ."
+	f.Must(b, "sh", "-c", fill)
+	search := diagnosis.Prescribed(f, b, "disk/no-inodes", "du") // while etcd still runs
+	f.StopAgent(b)
+	f.Must(b, "sh", "-c", fill)
+	f.Start(b)
+	namedEverywhere(f, b, "disk/full", "disk/no-inodes", "inodes")
+	if found := f.Must(b, "sh", "-c", strings.Replace(search, "MOUNT", "/var/lib/muster", 1)); !strings.HasSuffix(found,
+		litter+"\n") || strings.Count(found, "\n") != 1 {
+		t.Fatalf("%s finds %q", search, found)
+	}
+	b.Remove(litter)
+	recovers(f, b, before, w)
+}
 
 func TestDiskFull_RunDirectory(t *testing.T) {
 	testtier.Extended(t)
