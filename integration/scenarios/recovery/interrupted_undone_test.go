@@ -42,3 +42,27 @@ func TestDelete_InterruptedAndUndone(t *testing.T) {
 	h.Must(h.Leader, "sh", "-c", undo+" --yes")
 	mustBeOver(id)
 }
+
+// TestRestore_InterruptedAndDeleted stops a mistaken restore and deletes its keys. Resuming the restore would then bring
+// back keys that the operator does not want.
+func TestRestore_InterruptedAndDeleted(t *testing.T) {
+	testtier.Long(t)
+	h := newHalfway(t, 2, 1, 3000, 500)
+	h.Do(clientv3.OpPut("other", "value"))
+	snapshot, _, _ := strings.Cut(h.Must(h.Caller, "agent", "snapshot", "save"), ":")
+	h.Must(h.Leader, "agent", "delete", "--yes", "k")
+	id := h.Interrupt(h.Losses()["SIGKILL"], "restore", "--yes", snapshot)
+
+	h.Must(h.Caller, "agent", "delete", "--yes", "other")
+	h.Expect(h.Caller, 0, nil, "restore", "--check", "--resume", id)
+
+	h.Must(h.Caller, "agent", "delete", "--yes", "k000")
+	h.Expect(h.Caller, 5, nil, "restore", "--yes", "--resume", id)
+	h.Await("resuming is no longer advised", h.Boards(), outside.Reports("order/unfinished"), outside.SaysNothingOf("--resume"))
+
+	h.Must(h.Leader, "agent", "delete", "--yes", "k")
+	h.AwaitNoWarning()
+	if h.Expect(h.Caller, 5, nil, "restore", "--yes", "--resume", id); h.Count() != 0 {
+		t.Errorf("%d keys are back", h.Count())
+	}
+}
