@@ -99,7 +99,13 @@ func forkRows() []row {
 		{"restart the holder has a minute to lead", returning, both(lagBehindB, func(s *State) {
 			s.Inquiring, s.peer("b").Since = t0.Add(-witnessWait), t0.Add(-witnessWait)
 		}), Start, ""},
+		{"restart the holder has no time limit where a witness is required", returning, both(lagBehindB, func(s *State) {
+			s.Want.WitnessRequired, s.Inquiring, s.peer("b").Since = true, t0.Add(-time.Hour), t0.Add(-time.Hour)
+		}), Wait, "b has writes"},
 		{"restart a required witness is waited for", doubting, required, Hold, "whether this board's disk is outdated"},
+		{"restart a voter that lags as much does not replace a required witness", doubting, both(required, func(s *State) {
+			s.WitnessAnswers = []WitnessAnswer{remembers("b", s.Disk.Log)}
+		}), Hold, "whether this board's disk is outdated"},
 		{"restart a quorum is as good as a required witness", doubting,
 			both(required, func(s *State) { s.Cluster = list("a", "b", "c") }), Start, ""},
 	}

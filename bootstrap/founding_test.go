@@ -52,6 +52,11 @@ func foundingRows() []row {
 		{"found/waiting one", empty, func(s *State) { s.Peers = []Peer{peer("b", 2)} }, Wait,
 			"discovered 2 boards (counting this board), but 3 are needed to create the cluster. Waiting for one more board to run " +
 				"Muster with this profile"},
+		{"found/waiting half of the boards are too few, although they could fill all seats", empty, func(s *State) {
+			s.Want.Boards, s.Settled = 6, t0.Add(-time.Minute)
+			s.Peers = []Peer{peer("b", 2), peer("c", 3)}
+			s.Peers[0].Boards, s.Peers[1].Boards = 6, 6
+		}, Wait, "discovered 3 boards (counting this board), but 4 are needed"},
 		{"found/waiting dead do not count", empty, func(s *State) {
 			s.Peers = []Peer{peer("b", 2), with(peer("c", 3), func(p *Peer) { p.Alive = false })}
 		}, Wait, "discovered 2 boards (counting this board), but 3 are needed"},

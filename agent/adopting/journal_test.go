@@ -2,10 +2,12 @@ package adopting
 
 import (
 	"encoding/json"
+	"path/filepath"
 	"reflect"
 	"testing"
 	"time"
 
+	"muster/agent/statedir"
 	"muster/bootstrap/etcd"
 )
 
@@ -32,5 +34,29 @@ func TestStoredJournalKeepsItsKeys(t *testing.T) {
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+// After a power cut, the agent would otherwise find a profile and no data, and found a second cluster beside the old
+// server.
+func TestTheAgentIsBlockedWhileAnAdoptionIsOpen(t *testing.T) {
+	d, err := statedir.Open(filepath.Join(t.TempDir(), "state"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	const command = "agent adopt --yes"
+	j, configDir := Journal{Server: Server{Data: t.TempDir()}}, t.TempDir()
+	if err := j.Begin(configDir, d, command); err != nil {
+		t.Fatal(err)
+	}
+	if resume, blocked := statedir.Adopting(d.Path()); !blocked || resume != command {
+		t.Errorf("after the beginning: blocked is %v, and the command is %q", blocked, resume)
+	}
+	if err := j.Abandon(configDir, d); err != nil {
+		t.Fatal(err)
+	}
+	if _, blocked := statedir.Adopting(d.Path()); blocked {
+		t.Error("an abandoned adoption still blocks the agent")
 	}
 }

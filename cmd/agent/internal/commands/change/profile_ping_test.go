@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/agenttest"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/rollout"
 	"muster/internal/settings"
 )
 
@@ -74,6 +76,20 @@ func TestApplyClearsNoDestination(t *testing.T) {
 		}
 		if (got == "") != (c.hint == "") || !strings.Contains(got, c.hint) || strings.Contains(got, "TOKEN") {
 			t.Errorf("%q over %q: %q", c.file, c.now, got)
+		}
+	}
+}
+
+func TestApplyRefusesAFileThatWouldEndTheCopies(t *testing.T) {
+	for file, want := range map[string]int{"": exit.Refused, "backup: {to: /mnt/b}\n": exit.Done} {
+		a, f := busy(t, "", rollout.Idle, rollout.Settings)
+		f.Says(agenttest.Healthy())
+		f.before.Settings = fleetWith(t, "", "backup: {to: /mnt/a}\n").Boards[0].Values
+		f.after = f.before
+		a.Stdin = strings.NewReader("cluster: lab\n" + file)
+		code, out, errs := a.Do(t, "profile", "apply", "-", "--check")
+		if code != want || want == exit.Refused && !strings.Contains(errs, "agent profile set backup.to=") {
+			t.Errorf("%q: exit %d, want %d: %s%s", file, code, want, out, errs)
 		}
 	}
 }
