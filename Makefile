@@ -126,8 +126,10 @@ PURE      := bootstrap agent/internal/sim
 SLOWEST   := bootstrap/etcd agent cmd/agent discovery cmd/agent/internal/commands/start
 UNITS      = $(SLOWEST) $(filter-out $(SLOWEST) $(SCENARIOS) $(PURE),$(shell $(GO) list ./... | cut -d/ -f2-))
 # The race detector compiles each package once more, and slows its tests several times. So a commit's check uses it only
-# for packages that start goroutines or have locks. It leaves out the commands, which end after one request, and the rigs.
-CONCURRENT = $(filter-out cmd/agent/internal/commands/% integration/% tools/%,$(foreach dir,$(UNITS),$(if $(shell \
+# for packages that start goroutines or have locks. It leaves out the commands, which end after one request, the rigs,
+# and three packages whose tests take minutes with it. The tests of package agent run much of their code.
+SLOW_RACED := bootstrap/etcd agent/snapshots agent/page
+CONCURRENT = $(filter-out cmd/agent/internal/commands/% integration/% tools/% $(SLOW_RACED),$(foreach dir,$(UNITS),$(if $(shell \
 	grep -lE --exclude='*_test.go' '^\s*go |\.Go\b|AfterFunc|sync\.(RW)?Mutex|"sync/atomic"' $(dir)/*.go),$(dir))))
 RACED      = $(if $(MUSTER_LONG),$(UNITS),$(CONCURRENT))
 # These tests below cmd/agent run separately, without the race detector. The first two take minutes with it. The others

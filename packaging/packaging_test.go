@@ -121,6 +121,7 @@ func buildAndInspect(t *testing.T, arches ...string) map[string]string {
 		})
 	}
 	t.Run("lintian", func(t *testing.T) {
+		testtier.Long(t)
 		need(t, "lintian")
 		t.Log(run(t, nil, "./lintian.sh", slices.Collect(maps.Values(debs))...))
 	})

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"muster/internal/testtier"
 )
 
 const plantedID = "GO-2099-0001"
@@ -32,9 +34,7 @@ func unrelatedVulnerabilities(t *testing.T) string {
 }
 
 func TestVulncheck(t *testing.T) {
-	if testing.Short() {
-		t.Skip("fetches and builds govulncheck; runs without -short")
-	}
+	testtier.Long(t)
 	dir := t.TempDir()
 	script, program := filepath.Join(dir, "vulncheck.sh"), filepath.Join(dir, "program")
 	write(t, script, read(t, "vulncheck.sh"), 0o755)

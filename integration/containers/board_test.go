@@ -176,6 +176,7 @@ func (n notify) Write(p []byte) (int, error) {
 
 // TestSurvives is what systemd does for an agent that hangs, dies or is replaced.
 func TestSurvives(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := New(t, 1, installed(t, suite(t)))
 	b := f.Board(1)

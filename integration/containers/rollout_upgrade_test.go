@@ -176,6 +176,7 @@ func putLoop(t *testing.T, b *Board) (stop func()) {
 
 // TestRolloutUpgradeAll upgrades all boards at once, as Ansible does, and then takes them to the version before.
 func TestRolloutUpgradeAll(t *testing.T) {
+	testtier.Long(t)
 	testtier.Timed(t)
 	f := upgradeFleet(t, 1, firstVersion, secondVersion)
 	all, standby := f.Boards(), boardsInRole(t, f.Boards(), "standby")[0]
