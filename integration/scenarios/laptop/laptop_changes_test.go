@@ -50,7 +50,7 @@ func (o owner) types(script string, code int, want ...string) string {
 	out += errs
 	o.Fleet.T.Logf("$ %s\n%s", script, out)
 	before, _, selfReferring := strings.Cut(strings.ToLower(out), "this board")
-	named := slices.ContainsFunc(o.on, func(b *boards.Board) bool { return strings.Contains(before, b.Hostname) })
+	named := slices.ContainsFunc(o.Fleet.Boards(), func(b *boards.Board) bool { return strings.Contains(before, b.Hostname) })
 	if got != code || slices.ContainsFunc(want, func(w string) bool { return !strings.Contains(out, w) }) ||
 		selfReferring && !named || strings.Contains(out, "(this)") {
 		o.Fleet.T.Fatalf("exit code %d, want %d and %q", got, code, want)

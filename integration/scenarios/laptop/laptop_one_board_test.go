@@ -58,7 +58,7 @@ func TestLaptop_OneBoard(t *testing.T) {
 	f.MustHold(moved, "written", "before")
 
 	// The refusal's hint names the board, although another one has answered.
-	refusal := o.types("agent yield"+sign+moved.Address(), 5, "agent: yield: refused:", "agent leave --profile")
+	refusal := o.types("agent yield"+sign+moved.Address(), 5, "agent: yield: board3: refused:", "agent leave --profile")
 	hint := regexp.MustCompile("agent leave [^`]+").FindString(refusal)
 	o.types(hint+" --yes --key owner.key", 0, "has left the fleet", "still holds the fleet's secret")
 	f.Await("the standby has replaced it", f.Pick(1, 2, 4), outside.HasQuorum)
