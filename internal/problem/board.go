@@ -25,7 +25,7 @@ var (
 			"service restart`"})
 	RebootAutomatic = warning(Kind{ID: "reboot/automatic", Grade: Weak,
 		Brief: "unattended-upgrades may reboot {BOARD} at an unsafe time",
-		Meaning: "unattended-upgrades may reboot this board without waiting for the restart lock: see " +
+		Meaning: "unattended-upgrades may reboot this board without waiting for the other boards: see " +
 			"[Reboots](../operate/changes.md#automatic-reboots)",
 		Remedy: "set Automatic-Reboot to \"false\" in that file\nthen let Muster coordinate the reboots with `agent " +
 			"profile set reboot.when=required`"})

@@ -11,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/snapshots"
 	"muster/bootstrap/etcd"
+	"muster/internal/plain"
 	"muster/internal/problem"
 	"muster/internal/spelling"
 )
@@ -65,8 +66,9 @@ func (s *Service) Resume(ctx context.Context, rest snapshots.Unfinished, check b
 }
 
 func (s *Service) logRestore(source string, done control.Restored, err error) {
-	text := fmt.Sprintf("a restore has finished: it restored %d deleted keys, reverted %d changed keys, removed %d newer "+
-		"keys, and skipped %d keys that clients changed meanwhile", done.Returned, done.Changed, done.Removed, done.Left)
+	text := fmt.Sprintf("a restore has finished: it restored %s, reverted %s, removed %s, and skipped %s that clients "+
+		"changed meanwhile", plain.Count(done.Returned, "deleted key"), plain.Count(done.Changed, "changed key"),
+		plain.Count(done.Removed, "newer key"), plain.Count(done.Left, "key"))
 	if done.Saved != "" {
 		text += ". The previous state was saved as snapshot " + done.Saved
 	}

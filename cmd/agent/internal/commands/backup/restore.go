@@ -334,7 +334,7 @@ func (g *Group) sayUndo(how control.Restoring, done control.Restored, clientsDo 
 		reach = "also reverts what clients " + clientsDo
 	}
 	fmt.Fprintln(g.Stdout, "You can undo this restore only on "+w.Board()+", because the snapshot of the "+
-		"previous state is stored there. The undo "+reach)
+		"previous state is stored there. The undo "+reach+".")
 	fmt.Fprintf(g.Stdout, "To undo it: %s\n", w.Remote(undoCommand(how, cmp.Or(done.Undo, done.Saved)), w.Speaker))
 }
 

@@ -54,7 +54,7 @@ func TestRestore_NamesTheKeysThatItLeftAlone(t *testing.T) {
   "c" is skipped: a client wrote it during the restore
 Restore complete: 2 changed keys reverted, except 1 that a client changed first.
 Skipped 2 keys that clients changed during the restore. To overwrite those changes, run the same command again.
-You can undo this restore only on this board, because the snapshot of the previous state is stored there. The undo also reverts what clients write from now on
+You can undo this restore only on this board, because the snapshot of the previous state is stored there. The undo also reverts what clients write from now on.
 To undo it: agent restore --prefix '$(my app)/' 0002-50
 `
 	if code != exit.Done || !strings.HasSuffix(out, "in the running cluster.\n"+want) {
