@@ -1,6 +1,7 @@
 package applications
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -38,14 +39,14 @@ type File struct {
 // ReadExported reads such a directory. It ignores the paths in env, which are those of another machine.
 func ReadExported(dir string) (e Exported, err error) {
 	read := func(name string) (f File) {
-		if f.Path = filepath.Join(dir, name); err == nil {
-			f.Content, err = readSmall(f.Path)
-		}
+		f.Path = filepath.Join(dir, name)
+		content, failed := readSmall(f.Path)
+		f.Content, err = content, cmp.Or(err, failed)
 		return f
 	}
-	// The settings come first, so that a reissue keeps them if another file is missing.
-	e.Endpoints, e.User, e.Password = parseEnvironment(read(envFile).Content)
+	// All files are read despite an error, so that a reissue keeps the settings if one is missing.
 	e.CA, e.Cert, e.Key = read(caFile), read(certFile), read(keyFile)
+	e.Endpoints, e.User, e.Password = parseEnvironment(read(envFile).Content)
 	if err != nil {
 		return e, err
 	}
