@@ -218,7 +218,8 @@ var furtherScripts = map[string]string{
 	tooOldVersion:  editControl(``),
 	hugeVersion:    editControl(`s/^Installed-Size: .*/Installed-Size: 2000000000/`),
 
-	voterBugVersion: withBug(`test -d /var/lib/muster/etcd/member`),
+	// Installing the package can start the bug's unit while the old version still runs, so it waits for the new one's log.
+	voterBugVersion: withBug(`grep -qsF "\"version\":\"$1\"" /run/muster/logs/* && test -d /var/lib/muster/etcd/member`),
 	cueBugVersion:   withBug(`test -e /run/cue`),
 	releasedVersion: fromHistory(testbuild.LastRelease),
 	oldestVersion:   fromHistory(testbuild.OldestRelease),

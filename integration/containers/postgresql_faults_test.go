@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -341,9 +342,14 @@ func TestPostgreSQL_FromTheVersionBefore(t *testing.T) {
 			t.Errorf("board %d still has:\n%s", b.Index, left)
 		}
 	}
-	if s.types(api) == oldPassword {
-		t.Error("Patroni's API still has the password that has crossed the network")
-	}
+	// The primary publishes the new password once its own service has started, which may be after the upgrade's end.
+	outside.Eventually(t, "Patroni's API loses the password that has crossed the network", s.healLimit,
+		func(context.Context) error {
+			if s.types(api) == oldPassword {
+				return errors.New("it still has that password")
+			}
+			return nil
+		})
 	s.measureIdle("muster-postgresql")
 
 	s.upgrade(releasedVersion)
