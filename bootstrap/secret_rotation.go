@@ -83,9 +83,9 @@ func laggards(s State, withJoining bool) []string {
 	case !s.Cluster.known(s.Now) || s.Cluster.ID != ownCluster(s):
 		return []string{"the cluster (no quorum is reachable)"}
 	case StillLooks(s):
-		return []string{"this board (still checking which boards are online)"}
+		return []string{s.Self.Name + " (still checking which boards are online)"}
 	case !s.Secret.settled():
-		return []string{"this board (etcd needs to restart, which is automatic)"}
+		return []string{s.Self.Name + " (etcd needs to restart, which is automatic)"}
 	}
 	var all []string
 	for i, m := range s.Cluster.Members {
