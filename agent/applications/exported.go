@@ -1,7 +1,6 @@
 package applications
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -41,7 +40,11 @@ func ReadExported(dir string) (e Exported, err error) {
 	read := func(name string) (f File) {
 		f.Path = filepath.Join(dir, name)
 		content, failed := readSmall(f.Path)
-		f.Content, err = content, cmp.Or(err, failed)
+		// The first error counts, but a missing file must not hide one that cannot be read.
+		if err == nil || failed != nil && !errors.Is(failed, fs.ErrNotExist) && errors.Is(err, fs.ErrNotExist) {
+			err = failed
+		}
+		f.Content = content
 		return f
 	}
 	// All files are read despite an error, so that a reissue keeps the settings if one is missing.
