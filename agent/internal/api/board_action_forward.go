@@ -6,7 +6,6 @@ import (
 	"compress/gzip"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -106,7 +105,7 @@ func (s *Server) forwardAction(ctx context.Context, v *View, m actionMessage, li
 	case answer.Refused != nil:
 		return m, answer.Refused.Refusal(quote.Printable(answer.Failure)).On(to.ID).Err()
 	case answer.Failure != "":
-		return m, errors.New(quote.Printable(answer.Failure))
+		return m, fmt.Errorf("%s reports: %s", names[to.ID], quote.Printable(answer.Failure))
 	}
 	return answer, nil
 }

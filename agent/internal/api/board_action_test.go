@@ -10,7 +10,9 @@ import (
 	"muster/agent/events"
 	"muster/agent/internal/backup"
 	"muster/agent/internal/peer"
+	"muster/agent/internal/peer/peertest"
 	"muster/bootstrap"
+	"muster/discovery"
 	"muster/internal/problem"
 	"muster/internal/signed"
 	"muster/internal/signed/signedtest"
@@ -73,5 +75,30 @@ func TestAct_AWithdrawalOvertakesItsAction(t *testing.T) {
 	}
 	if err := s.Act(t.Context(), control.ActionRequest{Signed: good}); !errors.Is(err, control.ErrRefused) {
 		t.Errorf("the withdrawn action: %v", err)
+	}
+}
+
+// A laptop puts the name of the board that it has asked before an error, so "this board" would seem to mean that one.
+func TestAForwardedFailureNamesItsBoard(t *testing.T) {
+	relay, target := NewServer(new(peer.Router)), NewServer(new(peer.Router))
+	for from, s := range map[string][2]*Server{"a": {relay, target}, "b": {target, relay}} {
+		s[0].router.Connect(peertest.Link(func(_ string, payload []byte, _ bool) error {
+			return s[1].router.Receive(discovery.Message{From: from, Payload: payload})
+		}))
+	}
+	v := &View{GossipID: "a"}
+	v.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2", Alive: true}}
+	relay.Publish(v)
+	target.Publish(&View{GossipID: "b"})
+
+	board := control.BoardRef{ID: "b"}
+	_, errState := relay.ActionState(t.Context(), board)
+	for request, err := range map[string]error{
+		"the state": errState,
+		"an action": relay.Act(t.Context(), control.ActionRequest{Board: board}),
+	} {
+		if err == nil || !strings.HasPrefix(err.Error(), "pi-2 reports: this board ") {
+			t.Errorf("%s: %v", request, err)
+		}
 	}
 }
