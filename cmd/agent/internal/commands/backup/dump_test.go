@@ -23,6 +23,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/program"
 	"muster/internal/problem"
+	"muster/internal/wording"
 )
 
 var wholeDump = dumptest.Packed(dumptest.SQL("a row"))
@@ -177,6 +178,24 @@ func TestLoad(t *testing.T) {
 		code, out, errs := a.Do(t, strings.Fields("postgresql load "+c.args)...)
 		if code != c.code || !strings.Contains(strings.Join(strings.Fields(out+errs), " "), c.says) || bytes.Equal(d.loaded, wholeDump) != c.uploads {
 			t.Errorf("%s: exit %d, %d bytes loaded: %s%s", name, code, len(d.loaded), out, errs)
+		}
+	}
+}
+
+func TestALaptopNamesTheBoardThatLoads(t *testing.T) {
+	laptop := wording.Reader{Profile: "lab.yaml", Speaker: "pi-1"}
+	const waits, failed = "waiting for this board to finish its setup", "this board no longer has PostgreSQL"
+	for _, c := range []struct {
+		reader           wording.Reader
+		state            control.LoadState
+		waiting, failure string
+	}{
+		{laptop, control.LoadState{Waiting: waits}, "pi-1 reports: " + waits, ""},
+		{laptop, control.LoadState{Failure: failed}, "", "pi-1 reports: " + failed},
+		{wording.Reader{}, control.LoadState{Failure: failed}, "", failed},
+	} {
+		if got := shownLoad(c.state, c.reader); got.Waiting != c.waiting || got.Failure != c.failure {
+			t.Errorf("%+v is shown as %+v", c.state, got)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"muster/internal/plain"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wording"
 )
 
 const (
@@ -39,9 +40,12 @@ func (g *Group) newLoad(dump soundDump, timeout time.Duration, gone []string) *l
 	return &load{Group: g, dump: dump,
 		request: control.Loading{SHA256: dump.checksum, Version: dump.Version, Gone: gone, Timeout: timeout},
 		say: func(text string) {
+			if g.Laptop.Fleet == nil { // on a laptop, the line may begin with a board's name
+				text = plain.Capital(text)
+			}
 			if text != last {
 				last = text
-				print(plain.Capital(text))
+				print(text)
 			}
 		}}
 }
@@ -58,7 +62,14 @@ func (l *load) ask(ctx context.Context, route control.Route[control.Loading, con
 			break
 		}
 	}
-	return output.Escaped(state), orTooOld(err)
+	return shownLoad(state, l.Reader()), orTooOld(err)
+}
+
+// shownLoad returns the state with the board's words as the reader is to see them.
+func shownLoad(state control.LoadState, r wording.Reader) control.LoadState {
+	state = output.Escaped(state)
+	state.Waiting, state.Failure = r.Reported(state.Waiting), r.Reported(state.Failure)
+	return state
 }
 
 // prepare waits until the board knows what the load would do. The state is Started if an earlier run of the command has
