@@ -63,6 +63,8 @@ func TestStepsDoNoHarmOnALaptop(t *testing.T) {
 			switch {
 			case strings.Contains(strings.ToLower(text), "this board"):
 				t.Errorf("%s may be read on another computer, so it must not say \"this board\": %s", name, text)
+			case strings.Contains(text, " --board "+board) && strings.Contains(text, "` on that board") && !s.Login:
+				t.Errorf("%s sends the reader to a board with a command for the laptop: %s", name, text)
 			case c.Has("--yes"):
 				t.Errorf("%s asks for no confirmation: %s", name, text)
 			case s.Command == "", c.Has("--help"), strings.Contains(text, "agent report --profile"):

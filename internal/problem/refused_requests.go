@@ -9,8 +9,8 @@ var (
 	YieldUseless = cause("yield/useless", "run `agent explain` to see what the board is waiting for")
 	LeaveInstead = cause("yield/working", "[if] to remove the board from the cluster, run `agent leave`")
 	InAMinute    = cause("order/too-early", "try again in a minute")
-	LeaveThere   = cause("forget/on", "[if there] to remove a running board from the fleet, run `agent leave` on "+
-		"that board")
+	LeaveThere   = cause("forget/on", "[if there] to remove a running board from the fleet, have that board run "+
+		"`agent leave`")
 	AgentLingers     = cause("forget/agent-runs", "stop that agent, or power off the board. Then run the command again")
 	DoctorSaysWhy    = cause("see/doctor", "[if] if this persists, run `agent doctor`")
 	StatusThere      = cause("see/status-there", "[if there] if this persists, run `agent status` on {BOARD}")
@@ -28,7 +28,7 @@ var (
 	SeatUnknown      = cause("forget/seat-unknown", "run the command on another board")
 	RecoveryUnderWay = cause("recover/under-way", "[if] wait for that recovery to finish, or cancel it with `agent "+
 		"recover --cancel`")
-	CancelThere     = cause("recover/cancel-there", "[there] run `agent recover --cancel` on that board")
+	CancelThere     = cause("recover/cancel-there", "[there] have that board run `agent recover --cancel`")
 	NothingToCancel = cause("recover/not-running", "run `agent status` to see the state of the cluster")
 	NameAmbiguous   = cause("order/same-name", "specify the board by its ID, which `agent status -o json` shows")
 	NameUnknown     = cause("forget/unknown", "[if] check the name, or run the command on a board where `agent "+
