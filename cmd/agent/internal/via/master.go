@@ -87,7 +87,7 @@ func (m *master) run(stopped context.Context, c Config, to target, mayAsk bool) 
 	if !m.awaitLogin(exited, relay) {
 		failure := loginFailure(c.Host, m.Printed(), mayAsk)
 		if !mayAsk && failure.Kind == ErrLogin { // a command that follows an operation would keep waiting in silence
-			c.Notify(failure.Error() + " To log in again, stop this command and repeat it")
+			c.Notify(strings.TrimSuffix(failure.Error(), ".") + ". To log in again, stop this command and repeat it")
 		}
 		return failure
 	}

@@ -325,3 +325,22 @@ func TestANameRestsAfterATimeout(t *testing.T) {
 		t.Errorf("after the rest: %v", err)
 	}
 }
+
+func TestTheNoteAboutALaterLoginHasTwoSentences(t *testing.T) {
+	for name, printed := range map[string]string{
+		"a changed host key": "Offending ED25519 key in /known_hosts:1\nHost key for site has changed and you have " +
+			"requested strict checking.\nHost key verification failed.",
+		"too many keys": "Received disconnect from 127.0.0.1 port 22:2: Too many authentication failures",
+		"no valid key":  "me@site: Permission denied (publickey).",
+	} {
+		dir, note := t.TempDir(), ""
+		if err := os.WriteFile(filepath.Join(dir, "ssh"), []byte("#!/bin/sh\necho '"+printed+"' >&2\n"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+		<-startMaster(Config{Host: "site", Notify: func(text string) { note = text }}, target{}, false).ended
+		if !strings.Contains(note, ". To log in again") || strings.Contains(note, "..") {
+			t.Errorf("%s: %q", name, note)
+		}
+	}
+}
