@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -116,7 +117,12 @@ func (r Route[In, Out]) decode(w http.ResponseWriter, req *http.Request) (in In,
 
 func (r route) newRequest(ctx context.Context, values url.Values, body io.Reader) (*http.Request, error) {
 	method, path, _ := strings.Cut(r.pattern, " ")
-	path = strings.Replace(path, "{name}", url.PathEscape(values.Get("name")), 1)
+	name := values.Get("name")
+	// These names would lead to a path that the agent does not have, and the agent would seem to be too old.
+	if strings.Contains(path, "{name}") && slices.Contains([]string{"", ".", ".."}, name) {
+		return nil, fmt.Errorf("%q is not a name; check the command's arguments", name)
+	}
+	path = strings.Replace(path, "{name}", url.PathEscape(name), 1)
 	query := url.Values{}
 	maps.Copy(query, values)
 	if query.Del("name"); r.flag != "" {

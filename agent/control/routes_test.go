@@ -311,3 +311,14 @@ func TestRoutesStayAsReleased(t *testing.T) {
 		t.Errorf("the routes differ from %s (%v). Run the test with -update, and read the difference", path, err)
 	}
 }
+
+// A script with an unset variable passes an empty name.
+func TestANameThatWouldChangeThePathIsNotSent(t *testing.T) {
+	for _, name := range []string{"", ".", ".."} {
+		sent := new(recorder)
+		err := NewRemoteClient(sent).Send(t.Context(), RemoveSnapshot, name)
+		if err == nil || len(sent.sent) > 0 {
+			t.Errorf("%q: sent %v, error %v", name, sent.sent, err)
+		}
+	}
+}
