@@ -33,14 +33,7 @@ func rollouts(f fleet, r control.Reports) []Finding {
 	}
 	var all []Finding
 	for _, w := range warnings {
-		x := findingOf(w.Problem).from(w.by)
-		if !w.by.asks && w.Scope != problem.OfCluster { // the other warnings name their boards
-			x.Fault = w.by.Name + ": " + x.Fault
-			if kind := problem.Lookup(problem.Warning, w.ID); kind != nil {
-				x.Brief = kind.BriefOn(w.by.Name)
-			}
-		}
-		all = append(all, x)
+		all = append(all, findingOf(w.Problem).from(w.by))
 	}
 	if running(r) && !slices.ContainsFunc(all, func(f Finding) bool { return f.ID == "rollout/halted" }) {
 		waits := r.Rollout.Problem()
