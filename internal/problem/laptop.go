@@ -5,7 +5,7 @@ var (
 	RemoteNoChanges = cause("remote/no-orders", "run the command on that board, or use --board to choose one that has "+
 		"been upgraded")
 	LogsOffline = cause("remote/logs-offline", "run `agent doctor` to find out why, and repeat the command when the board "+
-		"is back\n[if there console] if the board is on but its agent does not start, check that board's `agent logs --previous`")
+		"is back\n[if there console] if the board is on but its agent does not start, read its log with `agent logs --previous`")
 	RemoteTooOld = cause("remote/too-old", "use --board to choose a board that has been upgraded\n"+
 		"[if] if all boards run that version, upgrade them to 0.6.0 with the program of that release (see "+
 		"docs/operate/upgrading.md)")
