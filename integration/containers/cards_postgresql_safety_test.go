@@ -212,7 +212,7 @@ func (n *notes) bringBackAnOldSnapshot(command string, loseOne bool) {
 	o.runsCommand(command)
 	must(o.t, outdated, "systemctl", "start", "patroni")
 	o.awaitStatus("PostgreSQL has no primary")
-	o.awaitStatus("not running on " + cardNames(o.t, []*Board{primary})[0])
+	o.awaitStatus("not running on [^.]*" + cardNames(o.t, []*Board{primary})[0])
 	n.awaitRole(outdated, "t")
 	for _, b := range on {
 		must(o.t, b, "systemctl", "start", "patroni")

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -81,5 +82,20 @@ func TestStepsDoNoHarmOnALaptop(t *testing.T) {
 	}
 	if sent < 40 {
 		t.Errorf("only %d commands go to a board", sent)
+	}
+}
+
+// On a board, a command has no --board. Only the words keep the reader from typing it on the wrong one.
+func TestACommandForAnotherBoardSaysWhere(t *testing.T) {
+	place := regexp.MustCompile(`BOARD|PLACE|\bthere\b|(that|those|each|such|its) (board|voter)`)
+	for name, r := range problem.Remedies() {
+		if strings.HasPrefix(r.Cause, "no-login/") || strings.HasPrefix(r.Cause, "remote/") { // only a laptop shows these
+			continue
+		}
+		for _, s := range r.Steps {
+			if problem.ParseCommand(s.Command).Bound() && s.Has(problem.There) && !place.MatchString(s.Text) {
+				t.Errorf("%s does not say where to run it: %s", name, s.Text)
+			}
+		}
 	}
 }

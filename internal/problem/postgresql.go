@@ -32,7 +32,7 @@ var (
 	StartOverDatabase = cause("postgresql/lost", "[last-resort] if every copy of the database is lost, load your newest "+
 		"dump with `agent postgresql load FILE`\n"+
 		"[last-resort or] if you have no dump, let the boards create an empty database with `agent etcdctl del --prefix /service/main/`")
-	StartPatroni = cause("postgresql/stopped", "[there] run `agent reboot`, which starts PostgreSQL again\n"+
+	StartPatroni = cause("postgresql/stopped", "[there] have {BOARDS} run `agent reboot`, which starts PostgreSQL again\n"+
 		"[if or there] if that has to wait for an offline board, switch the board off and on instead")
 	AwaitDatabase = cause("postgresql/working", "wait for the board to finish. "+
 		"`agent etcdctl get --prefix /cards/postgresql/replicas/` shows what each replica is doing")
@@ -47,7 +47,7 @@ var (
 		Brief:   "PostgreSQL does not take writes",
 		Meaning: "a test write on PostgreSQL's primary has kept failing for longer than a failover takes" + seePostgreSQL,
 		Remedy: "[repair] correct the cause that the error names\n" +
-			"[or there] or move the primary to another board with `agent reboot`"})
+			"[or there] or move the primary, by having its board run `agent reboot`"})
 	DatabaseFull = warning(Kind{ID: "postgresql/full", Grade: Broken, Scope: OfCluster,
 		Brief:   "PostgreSQL refuses writes, because a disk is nearly full",
 		Meaning: "PostgreSQL refuses ordinary writes, because the disk of one of its boards is [nearly full](../recipes/postgresql.md#full-disks)",

@@ -65,7 +65,7 @@ func (j *judgement) obstacleTo(b Board) problem.Problem {
 	case !b.Online:
 		return problem.ChooseAnother.Refuses(b.Name + " is offline")
 	case r.State == Silent || r.Needs == NeedsPatroni:
-		return problem.StartPatroni.Refuses("PostgreSQL is not running on " + b.Name).On(b.ID)
+		return problem.StartPatroni.Refuses("PostgreSQL is not running on "+b.Name, b.Name).On(b.ID)
 	case !j.runsIt(b) || b.Report != nil && r.Database == "":
 		return problem.ChooseAnother.Refuses(b.Name + " has no database")
 	case b.Report != nil && r.Database != j.keys.Value(IdentifierKey):

@@ -292,9 +292,14 @@ func (j *judgement) noPrimary() problem.Problem {
 		}
 	}
 	stopped := j.where(func(b Board) bool { return b.current().Needs == NeedsPatroni || b.current().State == Silent })
-	for _, b := range stopped {
-		fault.WriteString(". It is not running on " + b.Name)
-		remedy = remedy.Then(problem.StartPatroni.Remedy().At(b.ID))
+	if len(stopped) > 0 {
+		names := plain.List(namesOf(stopped), named)
+		fault.WriteString(". It is not running on " + names)
+		var ids []string
+		for _, b := range stopped {
+			ids = append(ids, b.ID)
+		}
+		remedy = remedy.Then(problem.StartPatroni.Remedy(names).At(ids...))
 	}
 	if leader, _ := j.boardOf(j.keys.Leader()); j.keys.Leader() != "" && leader.Online {
 		silent = []Board{leader} // Patroni has chosen it, but its database does not run
@@ -383,7 +388,7 @@ func (j *judgement) judgeReplicas() {
 	case r.State == Silent && r.Trouble != "":
 		p = p.Because(problem.CorrectDatabaseSetup.Remedy())
 	case r.Needs == NeedsPatroni || r.State == Silent:
-		p = p.Because(problem.StartPatroni.Remedy())
+		p = p.Because(problem.StartPatroni.Remedy(worst.Name))
 	case r.State == Copying:
 		p = p.Because(problem.AwaitDatabase.Remedy().Then(problem.CopyCannotConnect.Remedy()))
 	case r.State == Installing:
