@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"gopkg.in/yaml.v3"
+
 	"muster/integration/outside"
 	"muster/internal/testtier"
 )
@@ -177,7 +179,11 @@ func (n *notes) leaveBehind(replicas ...*Board) {
 // awaitReport waits until the board's report has these words.
 func (o cardOwner) awaitReport(b *Board, words string) {
 	o.t.Helper()
-	name := cardNames(o.t, []*Board{b})[0]
+	var member struct{ Name string } // a renamed board reports under its first name
+	if err := yaml.Unmarshal(onCard(o.t, b, "/etc/patroni/config.yml"), &member); err != nil || member.Name == "" {
+		o.t.Fatalf("board %d has no name in Patroni's configuration: %v", b.Index, err)
+	}
+	name := member.Name
 	outside.Eventually(o.t, fmt.Sprintf("%s reports %q", name, words), takeOver, func(ctx context.Context) error {
 		report, err := o.try(ctx, o.commands("If the primary is lost")[0]+name)
 		if err == nil && !strings.Contains(report, words) {

@@ -106,5 +106,10 @@ func (p *pass) notes() string {
 	if len(others) > 0 {
 		lines = append(lines, "keeps a database that is not the fleet's current one in "+strings.Join(others, " ")+". "+readIt)
 	}
-	return strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n")
+	lines = slices.DeleteFunc(lines, func(line string) bool { return line == "" })
+	// The key has the member's name, which the owner no longer sees anywhere else once the board has been renamed.
+	if len(lines) > 0 && p.Fleet != nil && p.Fleet.self().Name != p.Config.Member {
+		lines = append(lines, "is the board "+p.Fleet.self().Name)
+	}
+	return strings.Join(lines, "\n")
 }
