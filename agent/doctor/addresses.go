@@ -12,7 +12,9 @@ func (f fleet) addressConflicts(b *board) []*board {
 	return f.where(func(o *board) bool {
 		// Gossip may have given up the displaced board, because many of its packets reach b.
 		runs := o.Alive || o.answered() || o.call != nil || f.echoes(o)
-		return o != b && runs && slices.Contains(b.call.Addresses, o.Address)
+		// If all of them do, the probes are refused by b, which does not listen on an address that it knows to be taken.
+		displaced := b.call.Why != "" && b.Address != o.Address && f.absenceOf(o) == stopped
+		return o != b && (runs || displaced) && slices.Contains(b.call.Addresses, o.Address)
 	})
 }
 

@@ -411,6 +411,12 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.Listed[4].Alive = false
 			w.calls(4, "another board is there", "10.0.0.5")
 		}, []string{"broken address/shared [pi-4 pi-5] pi-4 has the same address as pi-5 (10.0.0.5)"}, ""},
+		{"or not at all, because the board that has taken the address refuses every probe", func(w *world) {
+			w.stop(control.Dropped, 4)
+			w.stop(control.Rejected, 5)
+			w.Listed[4].Alive = false
+			w.calls(4, "another board is there", "10.0.0.5")
+		}, []string{"broken address/shared [pi-4 pi-5] pi-4 has the same address as pi-5 (10.0.0.5)"}, ""},
 		{"both call", func(w *world) {
 			w.stop(control.Dropped, 4, 5)
 			w.Listed[3].Address = "10.0.0.5"
