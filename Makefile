@@ -197,7 +197,7 @@ postgresql: ## PostgreSQL on four boards under a client, faults and commands for
 	$(AFRESH) -run '^TestPostgreSQLSoak$$' ./integration/containers -postgresql-soak $(SOAK) -postgresql-seed $(SEED)
 
 chaos: ## many foundings disturbed at random moments (root), and recoveries from a server killed under load; ROUNDS=1000 overnight
-	MUSTER_ROUNDS=$(ROUNDS) MUSTER_SEED=$(SEED) $(AFRESH) -run FoundingDisturbed ./integration/scenarios/founding
+	MUSTER_LONG=1 MUSTER_ROUNDS=$(ROUNDS) MUSTER_SEED=$(SEED) $(AFRESH) -run FoundingDisturbed ./integration/scenarios/founding
 	MUSTER_ROUNDS=$(ROUNDS) $(AFRESH) -run TestRemakeLosesNothing ./bootstrap/etcd
 
 fuzz: ## what is read from outside or from a disk: profiles, gossip, beacons, founding messages, requests, state files, logs
