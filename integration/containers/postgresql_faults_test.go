@@ -258,11 +258,13 @@ func (s *site) leaveAndCopyAgain() {
 	primary := s.primary()
 	s.editRules(primary, "1i hostssl replication replicator "+b.Address()+"/32 password")
 	const log = "journalctl --identifier=patroni --output=cat | grep -E 'channel binding required|replica has been created'"
-	outside.Eventually(s.t, "the new card tries to copy the database", setupLimit, func(ctx context.Context) error {
-		_, err := try(ctx, b, "sh", "-c", log)
+	var logged string
+	outside.Eventually(s.t, "the new card tries to copy the database", setupLimit, func(ctx context.Context) (err error) {
+		b.findInit() // a new card catches up on the last reboot of all boards
+		logged, err = try(ctx, b, "sh", "-c", log)
 		return err
 	})
-	mustContain(s.t, must(s.t, b, "sh", "-c", log), "channel binding required")
+	mustContain(s.t, logged, "channel binding required")
 	s.editRules(primary, "/ password$/d")
 	mustContain(s.t, said, "still has PostgreSQL's rows")
 }
