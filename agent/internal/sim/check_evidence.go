@@ -137,6 +137,8 @@ func (w *World) checkKnown(a *agent, act bootstrap.Action) {
 		w.broke(fmt.Sprintf("rule 2: %s does %q (%s) with a disk that it could not read", b.name(), act.Do, act.Row))
 	case act.Do == bootstrap.Advance:
 		// It changes how the board speaks, whoever that is.
+	case act.Do == bootstrap.Claim:
+		// The owner has said whose the disk is, which is the remedy for a board that cannot tell.
 	case a.unsure && !finishes:
 		w.broke(fmt.Sprintf("rule 2: %s does %q (%s) and cannot tell whether it is itself", b.name(), act.Do, act.Row))
 	case act.Do == bootstrap.Start && x != nil && x.logged && x.unowned:

@@ -19,6 +19,11 @@ var replays = []struct {
 			{At: 99635 * time.Millisecond, Kind: PowerCut, Board: 2, For: 20 * time.Second},
 			{At: 119473 * time.Millisecond, Kind: PowerCut, For: 20 * time.Second},
 		}}},
+	{"the owner claims a card in a board that has no fingerprint to compare",
+		Scenario{Seed: 2575577367, Boards: 5, Voters: 3, Faults: []Fault{
+			{At: 45595 * time.Millisecond, Kind: Unsure, Board: 3, For: 33 * time.Second},
+			{At: 63206 * time.Millisecond, Kind: Claim, Board: 3, Other: 1, For: time.Second},
+		}}},
 	{"a board that lost its data is given the data directory of a voter that is off",
 		Scenario{Seed: 304717287, Boards: 5, Voters: 5, Faults: []Fault{
 			{At: 5 * time.Second, Kind: Damage, Board: 2, For: time.Second},
