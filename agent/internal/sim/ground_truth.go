@@ -258,9 +258,16 @@ func openRequest(boards []*board) string {
 			open = append(open, b.name()+" is to restart")
 		case b.disk.secrets.Open():
 			open = append(open, b.name()+" changes the secret")
-		case b.disk.rollout.Trial.Phase != "":
+		case b.disk.rollout.Trial.Phase != "" && !b.hasLeftTheQueue():
 			open = append(open, b.name()+" tries a rollout's change")
 		}
 	}
 	return strings.Join(open, ", ")
+}
+
+// hasLeftTheQueue reports whether a board has asked for the rollout lock, and now cannot begin. A rollout ends without
+// such a board, as it does without one that could not begin before it asked.
+func (b *board) hasLeftTheQueue() bool {
+	r := b.running()
+	return r != nil && b.disk.rollout.Trial.Phase == rollout.Asking && r.decision.Step == rollout.StepSkipped
 }

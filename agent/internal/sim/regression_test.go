@@ -55,6 +55,13 @@ var replays = []struct {
 			{At: 40 * time.Second, Kind: RollPackage, For: defaultTimeout},
 			{At: 46 * time.Second, Kind: Dead, Board: 1},
 		}}},
+	{"a standby in a rollout's queue has not reconnected yet when the only voter is back",
+		Scenario{Seed: 327977126, Boards: 3, Voters: 1, Faults: []Fault{
+			{At: 30 * time.Second, Kind: RollPackage, N: 6, For: 75 * time.Second},
+			{At: 30 * time.Second, Kind: Trigger, N: 2, For: 109 * time.Second},
+			{At: 79 * time.Second, Kind: PowerCut, Board: 2, For: 15 * time.Second},
+			{At: 97 * time.Second, Kind: CutLeader, Board: 1, For: 12 * time.Second},
+		}}},
 	{"a package fails elsewhere just as a board is granted the rollout lock",
 		Scenario{Seed: 137471610, Boards: 5, Voters: 3, Faults: []Fault{
 			{At: 30 * time.Second, Kind: RollPackage, N: 6, For: 75 * time.Second},
