@@ -86,7 +86,7 @@
 //
 //   - A harmful change affects one board, and no second board ever starts with it (checkCost).
 //   - A change begins only on the board that holds the lock in etcd, or has claimed it while the database is full, and
-//     only while no other board is changing (checkTrial).
+//     only while no other board is changing (checkTrial). A board that was off when the owner freed its lock does not count.
 //   - A harmless change reaches all boards, including those that were off or got a new disk. It fails only after a
 //     fault, and the operator then starts it again.
 //   - After a rollback, all boards report the failure and the lock is free.

@@ -38,6 +38,7 @@ type rolling struct {
 	haltedAt time.Duration // since when all boards report the halt; 0: they do not
 	soundAt  time.Duration // when no board's journal had a failure last
 	freed    bool          // the owner has cancelled after that
+	givenUp  *board        // it was off when the owner freed its lock, and its trial has not ended since
 
 	checks     Fault // of kind Checks; zero: the profile lists no URL
 	trigger    Fault
@@ -297,8 +298,12 @@ func (r *roller) resume(cancel bool) {
 		return
 	}
 	r.later(2*time.Second, func() {
-		if r.facts.Agreed() {
-			r.changeLock(decision.ReleaseLock, f.Lock.Holder)
+		if !r.facts.Agreed() {
+			return
 		}
+		if holder := r.w.holder(); holder != nil && !holder.power {
+			r.w.rolling.givenUp = holder
+		}
+		r.changeLock(decision.ReleaseLock, f.Lock.Holder)
 	})
 }

@@ -40,6 +40,9 @@ func (w *World) checkTrial(r *roller, next rollout.Trial) {
 	if w.rolling.harm == harmless && w.rolling.calm && (next.Phase == rollout.Back || next.Phase == rollout.Stuck) {
 		w.broke(fmt.Sprintf("rollout: a harmless change fails on %s: %s", b.name(), next.Why))
 	}
+	if b == w.rolling.givenUp && !underWay(next) {
+		w.rolling.givenUp = nil
+	}
 	if !underWay(next) || underWay(b.disk.rollout.Trial) {
 		return
 	}
@@ -60,7 +63,8 @@ func (w *World) checkTrial(r *roller, next rollout.Trial) {
 	for _, o := range w.boards {
 		t := o.disk.rollout.Trial
 		together := next.Host != "" && (o == coveringHolder || t.Host == next.Host)
-		if underWay(t) && !together && !(o.dead && w.rolling.freed) {
+		givenUp := o == w.rolling.givenUp || o.dead && w.rolling.freed
+		if underWay(t) && !together && !givenUp {
 			w.broke(fmt.Sprintf("rollout: %s begins while %s changes", b.name(), o.name()))
 		}
 	}
