@@ -278,6 +278,9 @@ func (j *Judge) standbys(goes string) []bootstrap.Peer {
 	}
 	var out []bootstrap.Peer
 	for _, p := range j.s.Peers {
+		if stay := j.s.Secret.Only; stay != nil && !slices.Contains(stay, p.ID) {
+			continue // it is being expelled
+		}
 		taken := slices.ContainsFunc(j.s.Cluster.Members,
 			func(m bootstrap.Member) bool { return m.PeerURL == p.PeerURL && m.ID != goes })
 		if p.Alive && p.Role == "standby" && !p.Data && p.Life != "" && p.PeerURL != "" && !taken &&

@@ -62,6 +62,14 @@ var replays = []struct {
 			{At: 79 * time.Second, Kind: PowerCut, Board: 2, For: 15 * time.Second},
 			{At: 97 * time.Second, Kind: CutLeader, Board: 1, For: 12 * time.Second},
 		}}},
+	{"the only standby with enough memory has been expelled",
+		Scenario{Seed: 2575578492, Boards: 5, Voters: 3, Stable: true, Weak: true, Faults: []Fault{
+			{At: 68335 * time.Millisecond, Kind: Split, Board: 2, For: 25 * time.Second},
+			{At: 85732 * time.Millisecond, Kind: MoveAll, Board: 4},
+			{At: 60845 * time.Millisecond, Kind: Expel, Board: 1, N: 1, For: 43 * time.Second},
+			{Kind: SmallBoards, N: 21},
+			{At: 18889 * time.Millisecond, Kind: Pile, N: 480},
+		}}},
 	{"a package fails elsewhere just as a board is granted the rollout lock",
 		Scenario{Seed: 137471610, Boards: 5, Voters: 3, Faults: []Fault{
 			{At: 30 * time.Second, Kind: RollPackage, N: 6, For: 75 * time.Second},
