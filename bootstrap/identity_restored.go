@@ -58,7 +58,7 @@ func restoredVoters(s State) (names []string, tooFew bool) {
 		voters++
 		if board := boardOf(s, m.ID); slices.Contains(restored, board) {
 			names = append(names, BoardNames(s)[board])
-		} else if !lostMember(s, m.ID) {
+		} else if !surelyLost(s, m.ID) {
 			intact++
 		}
 	}

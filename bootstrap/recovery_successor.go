@@ -127,9 +127,9 @@ func knownVoters(s State) []Member {
 func tallyKnownVoters(s State) (e voterTally) {
 	for _, m := range knownVoters(s) {
 		e.voters++
-		host, known := hostOf(s, m.ID)
+		host, _ := hostOf(s, m.ID)
 		switch p := peerByID(s.Peers, host.Board); {
-		case known && lostDisk(s, host):
+		case surelyLost(s, m.ID):
 			e.blank = append(e.blank, hostName(s, host))
 		case m.ID == s.Disk.Member, p != nil && p.Alive:
 			e.on++

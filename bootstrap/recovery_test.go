@@ -212,7 +212,10 @@ func TestNextPlan(t *testing.T) {
 	s.Founding.Rival = &p
 	holding(clusterID(&p))(s.peer("b"))
 	s.peer("b").Healthy = true
-	if !Deserted(s) {
+	if s.Here = s.Now; Deserted(s) {
+		t.Error("a board gives its cluster up before it can know whether the empty boards are twins of the voters")
+	}
+	if s.Here = s.Now.Add(-peerScanTime); !Deserted(s) {
 		t.Error("a board stays with the cluster of the past")
 	}
 	if s.Etcd.Quorum = QuorumHeld; Deserted(s) {

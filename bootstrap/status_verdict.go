@@ -103,9 +103,9 @@ func Assess(s State, call RollCall) Assessment {
 		case works:
 			m.Spare++
 			working = append(working, r.ID)
-		case lostMember(s, r.ID) && memberAwaitsClaim(s, r.ID):
+		case surelyLost(s, r.ID) && memberAwaitsClaim(s, r.ID):
 			m.Down = append(m.Down, name)
-		case lostMember(s, r.ID):
+		case surelyLost(s, r.ID):
 			m.Down, m.Wiped = append(m.Down, name), append(m.Wiped, name)
 			if p := peerByID(s.Peers, r.Board); p != nil && showsLeft(*p) && call.Members == nil {
 				current = false // a board gives its data up only once the cluster has removed its member
@@ -174,7 +174,7 @@ func mayRunUnseen(s State, r Reply) bool {
 	p := peerByID(s.Peers, r.Board)
 	// Gossip metadata is seconds old when the network splits. Only a fault outlasts that.
 	out := p != nil && StandingOf(*p) == Wrong && p.State != Clone && p.State != Twin
-	return !out && !lostMember(s, r.ID)
+	return !out && !surelyLost(s, r.ID)
 }
 
 // MayBeQuorum reports whether some of the listed voters may work without the others. Half of them may: a cluster with
@@ -280,6 +280,10 @@ func lostMember(s State, member string) bool {
 	host, known := hostOf(s, member)
 	return known && lostDisk(s, host)
 }
+
+// surelyLost is lostMember for conclusions that no quorum confirms. A board that is still looking for its peers may
+// have met an empty board with the host's ID, and not yet the host itself.
+func surelyLost(s State, member string) bool { return lostMember(s, member) && !StillLooks(s) }
 
 // beingFounded reports whether the cluster is new and has not had the time to elect its first leader.
 func beingFounded(s State) bool {

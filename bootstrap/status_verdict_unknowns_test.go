@@ -105,6 +105,7 @@ func TestAVoterThatHasLeftIsNoLostData(t *testing.T) {
 	for state, lost := range map[Row]bool{Leave: false, PlanKnowsMeNot: true} {
 		s := seenFrom("e")
 		s.Cluster = list("a", "b")
+		s.Here = s.Now.Add(-time.Minute)
 		for i := range s.Peers {
 			p := &s.Peers[i]
 			if p.Healthy = false; p.ID == "b" {

@@ -128,6 +128,7 @@ func joinSweep() Sweep {
 // twoClusterSweep is a board of one cluster beside boards of another.
 func twoClusterSweep() Sweep {
 	base := unwritten()
+	base.Here = t0.Add(-time.Hour)
 	theirs := *base.peer("e")
 	beside := func(f func(*Peer)) []Peer {
 		return []Peer{*base.peer("b"), *base.peer("c"), with(theirs, f)}

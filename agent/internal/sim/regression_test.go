@@ -505,6 +505,14 @@ var replays = []struct {
 			{At: 90315 * time.Millisecond, Kind: Mains, Board: 3, For: 24 * time.Second},
 			{At: 224856 * time.Millisecond, Kind: Move, Board: 2},
 		}}},
+	{"a voter that has just started meets an empty board with another voter's ID before it meets that voter",
+		Scenario{Seed: 2575581654, Boards: 4, Voters: 3, Faults: []Fault{
+			{At: 9500 * time.Millisecond, Kind: Restart, Board: 2},
+			{At: 11742 * time.Millisecond, Kind: PowerCut, Board: 3, For: 58 * time.Second},
+			{At: 11742 * time.Millisecond, Kind: Unreadable, For: 27 * time.Second},
+			{At: 63846 * time.Millisecond, Kind: Twin, Other: 2, N: 1, For: 140 * time.Second},
+			{At: 41641 * time.Millisecond, Kind: Wipe, Board: 1, For: 9 * time.Second},
+		}}},
 }
 
 func TestReplays(t *testing.T) {
