@@ -242,10 +242,13 @@ func showPrograms(t *testing.T, all []*Board) {
 	ctx, cancel := context.WithTimeout(context.Background(), journalLimit) // the test's own has ended by now
 	defer cancel()
 	for _, b := range all {
-		text, errs, _ := b.Exec(ctx, "journalctl", "--no-pager", "--lines=40", "--unit=patroni", "--unit=coredns",
-			"--unit=kube-apiserver", "--unit=prometheus*", "--unit=*-worker", "--unit=podman-restart",
-			"--unit=muster-export", "--unit=muster-setup", "--unit=muster-postgresql")
-		t.Logf("board %d, its programs:\n%s%s", b.Index, text, errs)
+		// One unit at a time, or Patroni's regular lines would push the others out.
+		for _, unit := range []string{"patroni", "coredns", "kube-apiserver", "prometheus*", "go-worker", "python-worker",
+			"podman-restart", "muster-export", "muster-setup", "muster-postgresql"} {
+			if text, errs, _ := b.Exec(ctx, "journalctl", "--no-pager", "--quiet", "--lines=40", "--unit="+unit); text+errs != "" {
+				t.Logf("board %d, %s:\n%s%s", b.Index, unit, text, errs)
+			}
+		}
 	}
 }
 
