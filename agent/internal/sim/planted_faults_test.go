@@ -182,8 +182,10 @@ func TestFalseWordsAreFound(t *testing.T) {
 		Scenario
 	}{
 		{"a standby takes the founders for the voters", SaidLost, plant{believes: trustFounders}, fleet(5,
-			Fault{At: 30 * s, Kind: Wipe, Board: 0, For: 70 * s}, Fault{At: 120 * s, Kind: Wipe, Board: 1, For: 70 * s},
-			Fault{At: 220 * s, Kind: Mains, For: 5 * s})},
+			Fault{At: 30 * s, Kind: Wipe, Board: 0, For: 160 * s}, Fault{At: 120 * s, Kind: Wipe, Board: 1, For: 70 * s},
+			// Two of the three voters are off, so the standby can read no member list after its restart.
+			Fault{At: 220 * s, Kind: PowerCut, Board: 3, For: 40 * s}, Fault{At: 220 * s, Kind: PowerCut, Board: 4, For: 40 * s},
+			Fault{At: 221 * s, Kind: Restart, Board: 0})},
 		{"a round against NOSPACE outlasts a hand-over", SaidDelete, plant{keepsRound: true},
 			fleet(3, Fault{At: 29 * s, Kind: Stock, N: 20}, Fault{At: 30 * s, Kind: Burst, N: 100, Other: 1, For: 60 * s})},
 		{"status overlooks an open rotation", SaidWell, plant{status: func(s control.Status) control.Status {
