@@ -19,7 +19,7 @@ endif
 # The three tiers. Each word is a target below.
 COMMIT_CHECK  := race cross worlds scenarios
 RELEASE_CHECK := lint $(COMMIT_CHECK) upgrade speed
-SEARCHES      := extended applications soak life postgresql chaos fuzz sim sim-rollouts sizing recipes arm64 rebuild
+SUITES        := extended applications soak life postgresql chaos fuzz sim sim-rollouts sizing recipes arm64 rebuild
 
 REPORT   := $(GO) run ./tools/testreport
 # These fail if no test ran. A unit test may skip for lack of root or a program; in any other suite it fails.
@@ -96,9 +96,10 @@ test-all: ## checks a commit; a second run repeats only what has changed or fail
 release-check: ## test-all with the long scenarios, upgrades from the last release, and the limits on speed (root)
 	@MUSTER_REQUIRE_BOARDS=1 MUSTER_LONG=1 $(REPORT) stages $(RELEASE_CHECK)
 
-FOR ?= 6h
+FOR      ?= 6h
+SEARCHES ?= $(SUITES)
 search: ## the open-ended suites in turn, with new seeds; FOR=90m starts none after that time (root)
-	@$(REPORT) search '$(FOR)' integration/searched.txt '$(VERSION)' $(SEARCHES)
+	@$(REPORT) search '$(FOR)' integration/searched.txt '$(VERSION)' '$(SUITES)' $(SEARCHES)
 
 # The stages of a commit's check
 

@@ -1,11 +1,12 @@
 // Testreport runs the Makefile's tests and summarizes their results, so that a skipped or failed test is not lost in
 // the output. docs/dev/testing.md describes the checks.
 //
-//	testreport run go test ARGUMENT...           runs go test, and lists the tests that were skipped
-//	testreport scenarios PATTERN DIR...          runs each test in the packages that matches the pattern by itself
-//	testreport stages TARGET...                  makes the targets, and prints a table of their results and times
-//	testreport search TIME FILE VERSION SUITE... makes the suites with new seeds for that time, and records them in FILE
-//	testreport agent                             builds the agent under test, and prints its path
+//	testreport run go test ARGUMENT...               runs go test, and lists the tests that were skipped
+//	testreport scenarios PATTERN DIR...              runs each test in the packages that matches the pattern by itself
+//	testreport stages TARGET...                      makes the targets, and prints a table of their results and times
+//	testreport search TIME FILE VERSION ALL SUITE... makes the suites with new seeds for that time, records them in FILE,
+//	                                                 and says which of ALL the next release still needs
+//	testreport agent                                 builds the agent under test, and prints its path
 //
 // Results are stored only in Go's test cache, which keeps one result per package and call of go test. `scenarios`
 // therefore calls go test once for each scenario. After a failure, or a change to a file that one scenario reads, only
@@ -82,7 +83,7 @@ func dispatch(ctx context.Context, args []string, out io.Writer) error {
 		return runScenarios(ctx, args[1], args[2:], out)
 	case len(args) >= 2 && args[0] == "stages":
 		return runStages(ctx, withMake, args[1:], out)
-	case len(args) >= 5 && args[0] == "search":
+	case len(args) >= 6 && args[0] == "search":
 		span, err := time.ParseDuration(args[1])
 		if err != nil {
 			return fmt.Errorf("%w; give the time as in FOR=90m or FOR=8h", err)
@@ -91,7 +92,8 @@ func dispatch(ctx context.Context, args []string, out io.Writer) error {
 		if err != nil {
 			return err
 		}
-		return search{args[2], args[3], args[4:], withMake, seed}.run(ctx, time.Now().Add(span), out)
+		s := search{record: args[2], version: args[3], all: strings.Fields(args[4]), suites: args[5:], build: withMake, seed: seed}
+		return s.run(ctx, time.Now().Add(span), out)
 	case len(args) == 1 && args[0] == "agent":
 		path, err := testbuild.Agent()
 		fmt.Fprintln(out, path)

@@ -47,7 +47,7 @@ func TestEverySuiteIsInATierAndStrict(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v: %s", err, help)
 	}
-	tiers := append(variable(t, "RELEASE_CHECK"), variable(t, "SEARCHES")...)
+	tiers := append(variable(t, "RELEASE_CHECK"), variable(t, "SUITES")...)
 	// The unit tests may skip, and the Makefile explains record-release.
 	exempt := []string{"test", "unit", "race", "record-release"}
 	checkNothing := []string{"picture", "bench", "scale", "large-fleet", "size"}

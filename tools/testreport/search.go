@@ -24,9 +24,10 @@ type search struct {
 	record string
 	// version is that of the checkout, as packaging/version.sh prints it.
 	version string
-	suites  []string
-	build   maker
-	seed    func() uint32
+	// all are the suites that a release needs, and suites are those of them that this search runs.
+	all, suites []string
+	build       maker
+	seed        func() uint32
 }
 
 // seeds returns the source of a search's seeds. They are random, except that the first can repeat a run that failed.
@@ -83,7 +84,7 @@ func (s search) run(ctx context.Context, until time.Time, out io.Writer) error {
 		}
 	}
 	err = printStages(ended, out)
-	due, ifChanged := s.due(lines, s.suites)
+	due, ifChanged := s.due(lines, s.all)
 	if len(due) > 0 {
 		fmt.Fprintf(out, "\nThe next release still needs a pass of: %s\n", strings.Join(due, ", "))
 	} else {

@@ -16,6 +16,7 @@ func TestSearch(t *testing.T) {
 		hours                 time.Duration // each suite takes one
 		ran, after, says      string
 		more                  []string // suites beside a, b and c
+		only                  []string // the suites to run, if not all
 	}{
 		{name: "the first search", hours: 2, ran: "a b",
 			after: "a " + now + " SEED=1\nb " + now + " SEED=2\n", says: "still needs a pass of: c\n"},
@@ -31,18 +32,23 @@ func TestSearch(t *testing.T) {
 			says:  "record.\nRepeat these if their subjects or dependencies have changed since their pass: fuzz\n"},
 		{name: "fuzz without a pass is needed", more: []string{"fuzz"}, hours: 1, ran: "a",
 			after: "a " + now + " SEED=1\n", says: "still needs a pass of: b, c, fuzz\n"},
+		{name: "a search of one suite names the others that are needed", only: []string{"b"}, hours: 1, ran: "b",
+			after: "b " + now + " SEED=1\n", says: "still needs a pass of: a, c\n"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var ran []string
 				s := search{record: filepath.Join(t.TempDir(), "record"), version: now,
-					suites: append([]string{"a", "b", "c"}, tt.more...),
-					seed:   func() uint32 { return uint32(len(ran) + 1) },
+					all:  append([]string{"a", "b", "c"}, tt.more...),
+					seed: func() uint32 { return uint32(len(ran) + 1) },
 					build: func(target string, _ ...string) stage {
 						ran = append(ran, target)
 						time.Sleep(time.Hour)
 						return stage{target, time.Hour, target != tt.failing}
 					}}
+				if s.suites = s.all; tt.only != nil {
+					s.suites = tt.only
+				}
 				if err := os.WriteFile(s.record, []byte(tt.before), 0o644); err != nil {
 					t.Fatal(err)
 				}
