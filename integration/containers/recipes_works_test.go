@@ -58,23 +58,29 @@ func seesAllBoards(ctx context.Context, _ *Fleet, up []*Board) error {
 	return nil
 }
 
-// hasOneWorker wants a board that is on to work now.
+// hasOneWorker wants a board that is on to write while it watches. A recent write would not do, because the worker may
+// have made it just before the event that stopped it for good.
 func hasOneWorker(name string) works {
 	return func(ctx context.Context, _ *Fleet, up []*Board) error {
-		begun := time.Now().Unix()
-		out, err := try(ctx, up[0], "agent", "etcdctl", "get", "--print-value-only", name+"/last")
+		read := func() (string, error) {
+			return try(ctx, up[0], "agent", "etcdctl", "get", "--print-value-only", name+"/last")
+		}
+		before, err := read()
 		if err != nil {
 			return err
 		}
-		var host string
-		var at int64
-		if _, err := fmt.Sscan(out, &host, &at); err != nil {
-			return fmt.Errorf("%q: %w", out, err)
+		for range 15 {
+			time.Sleep(200 * time.Millisecond)
+			last, err := read()
+			if err != nil {
+				return err
+			}
+			host, _, _ := strings.Cut(last, " ")
+			if last != before && slices.ContainsFunc(up, func(b *Board) bool { return b.Hostname() == host }) {
+				return nil
+			}
 		}
-		if at < begun-2 || !slices.ContainsFunc(up, func(b *Board) bool { return b.Hostname() == host }) {
-			return fmt.Errorf("%s worked %d s ago", host, begun-at)
-		}
-		return nil
+		return fmt.Errorf("no board that is on has written since %q", before)
 	}
 }
 
