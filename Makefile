@@ -98,7 +98,10 @@ release-check: ## test-all with the long scenarios, upgrades from the last relea
 
 FOR      ?= 6h
 SEARCHES ?= $(SUITES)
+# With one of these settings a suite checks only some cases, or the last release. That must not be recorded as its pass.
+PARTIAL   = $(strip $(foreach name,RUN RECIPE STEPS RELEASED,$(if $(filter-out .,$($(name))),$(name))))
 search: ## the open-ended suites in turn, with new seeds; FOR=90m starts none after that time (root)
+	$(if $(PARTIAL),$(error make search records whole suites only; unset $(PARTIAL), or run the suite's own target))
 	@$(REPORT) search '$(FOR)' integration/searched.txt '$(VERSION)' '$(SUITES)' $(SEARCHES)
 
 # The stages of a commit's check

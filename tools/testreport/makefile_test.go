@@ -98,6 +98,17 @@ func TestRaceLeavesNoPackageOut(t *testing.T) {
 	}
 }
 
+// A search records a pass of the whole suite, which a release then relies on.
+func TestSearchRefusesAPartOfASuite(t *testing.T) {
+	for _, setting := range []string{"RUN=PostgreSQL", "RECIPE=go.md", "STEPS=restart", "RELEASED=1"} {
+		name, _, _ := strings.Cut(setting, "=")
+		if out, err := runMake(t, "search", "-n", setting); err == nil || !strings.Contains(out, name) {
+			t.Errorf("make search %s: %v, want a refusal that names %s:\n%s", setting, err, name, out)
+		}
+	}
+	commandsOf(t, "search", "SEARCHES=sim", "SEED=7", "SEEDS=1000000", "RUN=.")
+}
+
 func TestSuiteFailsWithoutItsPrograms(t *testing.T) {
 	path := t.TempDir()
 	for _, name := range []string{"go", "sed"} {
