@@ -19,7 +19,8 @@ endif
 # The three tiers. Each word is a target below.
 COMMIT_CHECK  := race cross worlds scenarios
 RELEASE_CHECK := lint $(COMMIT_CHECK) upgrade speed
-SUITES        := extended applications soak life postgresql chaos fuzz sim sim-rollouts sizing recipes arm64 rebuild
+SUITES        := extended-boards extended-systemd extended-speed applications soak life postgresql chaos fuzz sim \
+	sim-rollouts sizing recipes arm64 rebuild
 
 REPORT   := $(GO) run ./tools/testreport
 # These fail if no test ran. A unit test may skip for lack of root or a program; in any other suite it fails.
@@ -52,7 +53,7 @@ picture: ## docs/page.png for the README, from the page of a fleet on namespace 
 	cp $$(find bin/picture -name healthy-1280.png) docs/page.png
 
 help: ## this list
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-17s %s\n", $$1, $$2 }' Makefile
 
 clean: ## removes bin and dist
 	rm -rf bin dist
@@ -183,9 +184,18 @@ RECIPE   ?= .
 FUZZTIME ?= 20000x
 FUZZ     := $(GOTEST) -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 20x -fuzz
 
-extended: ## the scenarios for which the release check has no time, and then their limits on speed; RUN=PostgreSQL for some (root)
-	@MUSTER_LONG=1 MUSTER_EXTENDED=1 $(QUEUE) '$(RUN)' $(SCENARIOS)
-	$(if $(filter .,$(RUN)),@MUSTER_LONG=1 MUSTER_EXTENDED=1 MUSTER_SPEED=1 $(QUEUE) . $(SCENARIOS))
+# The scenarios for which the release check has no time. Together they take hours, and a search records only a suite that
+# has ended, so they are three suites.
+EXTENDED := MUSTER_LONG=1 MUSTER_EXTENDED=1
+
+extended-boards: ## the extended scenarios on namespace boards; RUN=Recover for some (root)
+	@$(EXTENDED) $(QUEUE) '$(RUN)' $(filter-out integration/containers,$(SCENARIOS))
+
+extended-systemd: ## the extended scenarios in containers; RUN=PostgreSQL for some (root)
+	@$(EXTENDED) $(QUEUE) '$(RUN)' integration/containers
+
+extended-speed: ## the limits on gaps and speed of the extended scenarios; needs an idle machine (root)
+	@$(EXTENDED) MUSTER_SPEED=1 $(QUEUE) '$(RUN)' $(SCENARIOS)
 
 applications: ## PostgreSQL, Kubernetes, locks, logins and watches through all routine work; needs an idle machine; STEPS='restart|seat' for some steps, RELEASED=1 for the last release, LARGE=1 for large values (root)
 	MUSTER_SPEED=1 $(GOTEST) -v -timeout 40m -run '^TestApplications' ./integration/containers \

@@ -49,15 +49,15 @@ func runStages(ctx context.Context, build maker, targets []string, out io.Writer
 func printStages(ended []stage, out io.Writer) error {
 	var sum time.Duration
 	var failed []string
-	fmt.Fprintf(out, "\n%-14s %-7s %7s\n", "stage", "result", "minutes")
+	fmt.Fprintf(out, "\n%-16s %-7s %7s\n", "stage", "result", "minutes")
 	for _, s := range ended {
 		verdict := "passed"
 		if sum += s.took; !s.passed {
 			verdict, failed = "FAILED", append(failed, s.name)
 		}
-		fmt.Fprintf(out, "%-14s %-7s %7.1f\n", s.name, verdict, s.took.Minutes())
+		fmt.Fprintf(out, "%-16s %-7s %7.1f\n", s.name, verdict, s.took.Minutes())
 	}
-	fmt.Fprintf(out, "%-22s %7.1f\n", "in all", sum.Minutes())
+	fmt.Fprintf(out, "%-24s %7.1f\n", "in all", sum.Minutes())
 	if len(failed) > 0 {
 		return fmt.Errorf("these stages failed: %s", strings.Join(failed, ", "))
 	}
