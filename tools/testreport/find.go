@@ -39,12 +39,17 @@ func (s scenario) due(named bool) bool {
 func (s scenario) String() string { return filepath.Base(s.dir) + " " + s.name }
 
 // weight says how much of the machine a scenario takes. A board with its own systemd takes more than one with only an
-// agent. Those scenarios also all wait for the same downloads and builds, which makes the machine look idle.
+// agent. Those scenarios also all wait for the same downloads and builds, which makes the machine look idle. Many of the
+// extended ones go on to run PostgreSQL or Kubernetes on every board, and three such fleets are all that two slow cores
+// can carry. With more, Patroni's requests to etcd time out, and a database has no primary for minutes.
 func (s scenario) weight() int {
-	if filepath.Base(s.dir) == "containers" {
-		return 3
+	switch {
+	case filepath.Base(s.dir) != "containers":
+		return 1
+	case s.extended:
+		return 6
 	}
-	return 1
+	return 3
 }
 
 // findScenarios reads the tests of packages from their source. That saves starting those which would only skip.

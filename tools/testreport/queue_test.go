@@ -54,23 +54,29 @@ func TestQueueGrowsOnlyWithSpareTime(t *testing.T) {
 }
 
 func TestQueueStartsFewerContainers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var started atomic.Int64
-		finish := make(chan struct{})
-		q := queue{least: 4, most: 9, spare: func() bool { return true }, start: func(s scenario) outcome {
-			started.Add(1)
-			<-finish
-			return outcome{scenario: s}
-		}}
-		go q.run(t.Context(), slices.Repeat([]scenario{{dir: "integration/containers"}}, 9), func(outcome) {})
-		time.Sleep(time.Minute)
-		if got := started.Load(); got != 3 {
-			t.Errorf("%d scenarios run on an idle machine, want 3", got)
-		}
-		close(finish)
-		synctest.Wait()
-		if got := started.Load(); got != 9 {
-			t.Errorf("%d scenarios have run, want all 9", got)
-		}
-	})
+	for each, want := range map[scenario]int64{
+		{dir: "integration/scenarios/seats", extended: true}: 16,
+		{dir: "integration/containers"}:                      6,
+		{dir: "integration/containers", extended: true}:      3,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var started atomic.Int64
+			finish := make(chan struct{})
+			q := queue{least: 4, most: 16, spare: func() bool { return true }, start: func(s scenario) outcome {
+				started.Add(1)
+				<-finish
+				return outcome{scenario: s}
+			}}
+			go q.run(t.Context(), slices.Repeat([]scenario{each}, 20), func(outcome) {})
+			time.Sleep(time.Minute)
+			if got := started.Load(); got != want {
+				t.Errorf("%#v: %d scenarios run on an idle machine, want %d", each, got, want)
+			}
+			close(finish)
+			synctest.Wait()
+			if got := started.Load(); got != 20 {
+				t.Errorf("%#v: %d scenarios have run, want all 20", each, got)
+			}
+		})
+	}
 }
