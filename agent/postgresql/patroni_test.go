@@ -50,13 +50,17 @@ func TestLastError(t *testing.T) {
 
 func TestProcesses(t *testing.T) {
 	for line, want := range map[string]decision.Processes{
-		"/usr/bin/python3|/usr/bin/patroni|/etc/patroni/config.yml":      {Patroni: true},
-		"/usr/bin/python3|-c|from multiprocessing.resource_tracker":      {},
-		"/usr/lib/postgresql/17/bin/postgres|-D|/data":                   {PostgreSQL: true},
-		"postgres: main: startup recovering 00000001000000000000000A":    {PostgreSQL: true, Recovering: "00000001000000000000000A"},
-		"/usr/lib/postgresql/17/bin/postgres|--single|-D|/data":          {Tool: true},
-		"/usr/lib/postgresql/17/bin/pg_rewind|-D|/data":                  {Tool: true, Fetching: true},
-		"pg_basebackup|--dbname=user=replicator host=10.0.0.2 port=5432": {Tool: true, Fetching: true, FetchesFrom: "10.0.0.2"},
+		"/usr/bin/python3|/usr/bin/patroni|/etc/patroni/config.yml":        {Patroni: true},
+		"/usr/bin/python3|-c|from multiprocessing.resource_tracker":        {},
+		"/usr/lib/postgresql/17/bin/postgres|-D|/data":                     {PostgreSQL: true},
+		"postgres: main: startup recovering 00000001000000000000000A":      {PostgreSQL: true, Recovering: "00000001000000000000000A"},
+		"/usr/lib/postgresql/17/bin/postgres|--single|-D|/data":            {Tool: true},
+		"/usr/lib/postgresql/17/bin/pg_rewind|-D|/data":                    {Tool: true, Fetching: true},
+		"pg_basebackup|--dbname=user=replicator host=10.0.0.2 port=5432":   {Tool: true, Fetching: true, FetchesFrom: "10.0.0.2"},
+		"/usr/lib/postgresql/17/bin/pg_rewind|--help":                      {},
+		"/usr/lib/postgresql/17/bin/postgres|--version":                    {},
+		"/usr/lib/postgresql/17/bin/postgres|--describe-config":            {},
+		"/usr/lib/postgresql/17/bin/postgres|-D|/data|-C|wal_segment_size": {},
 	} {
 		if got := describe([]process{{args: strings.Split(line, "|")}}); got != want {
 			t.Errorf("%s: %+v", line, got)

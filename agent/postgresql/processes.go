@@ -55,6 +55,14 @@ func (p process) isTool() bool {
 	return p.runs("initdb", "pg_basebackup", "pg_rewind") || p.runs("postgres") && slices.Contains(p.args, "--single")
 }
 
+// onlyPrints reports whether Patroni is just asking a program about itself. It runs "pg_rewind --help" whenever the
+// primary changes. That must not pass for a rewind that has lost its primary, or a healthy replica would be killed.
+func (p process) onlyPrints() bool {
+	return slices.ContainsFunc(p.args, func(arg string) bool {
+		return arg == "--help" || arg == "--version" || arg == "--describe-config" || arg == "-C"
+	})
+}
+
 var hostSetting = regexp.MustCompile(`\bhost=(\S+)`)
 
 // host returns the server that a tool connects to, or "".
@@ -67,6 +75,9 @@ func (p process) host() string {
 
 func describe(all []process) (d decision.Processes) {
 	for _, p := range all {
+		if p.onlyPrints() {
+			continue
+		}
 		title, isChild := strings.CutPrefix(p.args[0], "postgres: ")
 		d.Patroni = d.Patroni || p.isPatroni()
 		d.PostgreSQL = d.PostgreSQL || p.isPostmaster() || isChild
