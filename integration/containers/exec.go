@@ -102,6 +102,17 @@ func (b *Board) CopyFile(name, from string, mode os.FileMode) {
 	b.WriteFile(name, data, mode)
 }
 
+// findInit lets commands reach a board that has rebooted by itself.
+func (b *Board) findInit() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if p := b.power; p != nil {
+		if init := initBelow(p.unshare.Process.Pid); init != 0 {
+			p.init = init
+		}
+	}
+}
+
 // initBelow finds PID 1 of the container that runs below a process, 0 while there is none.
 func initBelow(process int) int {
 	for _, pid := range boards.Descendants(process) {

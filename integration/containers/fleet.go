@@ -87,6 +87,7 @@ func (f *Fleet) showJournals() {
 		return
 	}
 	for _, b := range f.boards {
+		b.findInit()
 		console, _ := os.ReadFile(filepath.Join(b.dir, consoleLog))
 		// The test's own context has ended by now.
 		ctx, cancel := context.WithTimeout(context.Background(), journalLimit)

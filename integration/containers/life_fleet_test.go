@@ -138,17 +138,6 @@ func (l *life) powerOn(b *Board) {
 	b.LimitDisk(l.speed[b])
 }
 
-// findInit lets commands reach a board that has rebooted by itself.
-func (b *Board) findInit() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if p := b.power; p != nil {
-		if init := initBelow(p.unshare.Process.Pid); init != 0 {
-			p.init = init
-		}
-	}
-}
-
 // startWriter starts a client on another machine, whose certificates follow the fleet's secret.
 func (l *life) startWriter() {
 	l.renewIdentity()

@@ -242,6 +242,7 @@ func showPrograms(t *testing.T, all []*Board) {
 	ctx, cancel := context.WithTimeout(context.Background(), journalLimit) // the test's own has ended by now
 	defer cancel()
 	for _, b := range all {
+		b.findInit()
 		// One unit at a time, or Patroni's regular lines would push the others out.
 		for _, unit := range []string{"patroni", "coredns", "kube-apiserver", "prometheus*", "go-worker", "python-worker",
 			"podman-restart", "muster-export", "muster-setup", "muster-postgresql"} {
