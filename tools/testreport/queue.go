@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 )
 
@@ -18,7 +19,10 @@ type queue struct {
 	least, most int
 	// spare is asked every second whether the machine has had time to spare.
 	spare func() bool
-	start func(scenario) outcome
+	// blocked says how many scenarios are waiting for a download or a build that another one makes. They leave the
+	// machine idle, and then all begin at the same moment, so the queue does not grow while there are many of them.
+	blocked func() int
+	start   func(scenario) outcome
 }
 
 // run runs each scenario once, and never repeats one that failed: a busy machine has exposed real faults. After the end
@@ -39,11 +43,17 @@ func (q queue) run(ctx context.Context, waiting []scenario, ended func(outcome))
 			running -= o.weight()
 			ended(o)
 		case <-tick:
-			if q.spare() {
+			if q.spare() && q.blocked() < q.least {
 				limit = min(running+1, q.most)
 			}
 		}
 	}
+}
+
+// lockWaiters counts the requests that are waiting for a file lock, as those of testbuild.Once do (proc_locks(5)).
+func lockWaiters() int {
+	text, _ := os.ReadFile("/proc/locks")
+	return strings.Count(string(text), "-> FLOCK")
 }
 
 // watchProcessors returns a function that reports whether the processors were idle for spareShare of their time since

@@ -2,16 +2,21 @@ package main
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"muster/internal/testbuild"
 )
 
 func TestQueueGrowsOnlyWithSpareTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var started, ended atomic.Int64
+		var started, ended, blocked atomic.Int64
 		var spare atomic.Bool
 		finish := make(chan struct{})
 		q := queue{least: 2, most: 4, spare: spare.Load, start: func(scenario) outcome {
@@ -19,6 +24,7 @@ func TestQueueGrowsOnlyWithSpareTime(t *testing.T) {
 			<-finish
 			return outcome{}
 		}}
+		q.blocked = func() int { return int(blocked.Load()) }
 		ctx, interrupt := context.WithCancel(t.Context())
 		go q.run(ctx, make([]scenario, 9), func(outcome) { ended.Add(1) })
 		pass := func(seconds time.Duration, idle bool) func() {
@@ -37,7 +43,8 @@ func TestQueueGrowsOnlyWithSpareTime(t *testing.T) {
 			started, ended int64
 		}{
 			{"a busy machine", pass(5, false), 2, 0},
-			{"spare time", pass(1, true), 3, 0},
+			{"idle, because all wait for a download", func() { blocked.Store(2); pass(5, true)() }, 2, 0},
+			{"spare time", func() { blocked.Store(1); pass(1, true)() }, 3, 0},
 			{"more spare time than the most needs", pass(5, true), 4, 0},
 			{"two end on a busy machine", end(2), 4, 2},
 			{"a third ends", end(1), 5, 3},
@@ -51,6 +58,27 @@ func TestQueueGrowsOnlyWithSpareTime(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestWaitingForABuildIsNoticed(t *testing.T) {
+	const callers = 4
+	path := filepath.Join(t.TempDir(), "built")
+	release := make(chan struct{})
+	var all sync.WaitGroup
+	defer all.Wait()
+	defer close(release)
+	for range callers {
+		all.Go(func() {
+			if err := testbuild.Once(path, func(to string) error { <-release; return os.Mkdir(to, 0o755) }); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	for deadline := time.Now().Add(time.Minute); lockWaiters() < callers-1; time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("%d callers are seen to wait, want %d", lockWaiters(), callers-1)
+		}
+	}
 }
 
 func TestQueueStartsFewerContainers(t *testing.T) {
@@ -67,6 +95,7 @@ func TestQueueStartsFewerContainers(t *testing.T) {
 				<-finish
 				return outcome{scenario: s}
 			}}
+			q.blocked = func() int { return 0 }
 			go q.run(t.Context(), slices.Repeat([]scenario{each}, 20), func(outcome) {})
 			time.Sleep(time.Minute)
 			if got := started.Load(); got != want {

@@ -47,7 +47,8 @@ func runScenarios(ctx context.Context, pattern string, dirs []string, out io.Wri
 	if err := compile(all); err != nil {
 		return err
 	}
-	q := queue{least: 2 * runtime.NumCPU(), most: 8 * runtime.NumCPU(), spare: watchProcessors(), start: runOne}
+	q := queue{least: 2 * runtime.NumCPU(), most: 8 * runtime.NumCPU(), spare: watchProcessors(), blocked: lockWaiters,
+		start: runOne}
 	if testtier.Measuring() {
 		q.least, q.most = 1, 1
 	}
