@@ -13,6 +13,7 @@ type cause struct {
 	out    []*board // boards that cannot vote because of it
 	splits bool     // it keeps running members from each other
 	hides  []*board // boards whose answers it may have kept away
+	closed []link   // the paths that it blocks, if probes have located it
 }
 
 type causes []cause
@@ -46,7 +47,7 @@ func causesOf(f fleet) causes {
 func failures(f fleet, all causes) []Finding {
 	var found []Finding
 	for _, c := range withQuorum(f, all) {
-		found = append(found, f.withEvidence(c.Finding))
+		found = append(found, f.withEvidence(c))
 	}
 	if found = slices.Concat(found, silent(f, all), strangers(f, all)); len(found) > 0 {
 		return found

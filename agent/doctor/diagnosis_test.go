@@ -132,6 +132,39 @@ func TestFindingsQuoteTheSystemsError(t *testing.T) {
 	}
 }
 
+// pi-5 is off in each case, so every board has a failed connection that has nothing to do with the closed port.
+func TestEvidenceIsOfTheClosedPort(t *testing.T) {
+	for name, tt := range map[string]struct {
+		plant func(*world)
+		want  string
+	}{
+		"UDP on one board":       {func(w *world) { w.dropUDP(0, 2) }, ""},
+		"UDP between two boards": {func(w *world) { w.dropUDP(1, 2) }, ""},
+		"TCP between two boards": {func(w *world) {
+			w.change(1, 2, peer)
+			w.Connectivity[0].Failed = []control.Attempt{{To: "10.0.0.2:22", Error: "other"}, {To: "10.0.0.2:2380", Error: "timeout"}}
+		}, "pi-2 at 10.0.0.2:2380: timeout"},
+		"TCP from one board": {func(w *world) {
+			w.change(2, 0, peer)
+			w.Connectivity[1].Failed = []control.Attempt{{To: "10.0.0.3:2380", Error: "timeout"}}
+		}, "pi-3 at 10.0.0.3:2380: timeout"},
+	} {
+		w := healthy(5)
+		tt.plant(w)
+		w.switchOff(5)
+		for i := range w.Connectivity {
+			w.Connectivity[i].Failed = slices.Insert(w.Connectivity[i].Failed, 0, control.Attempt{To: "10.0.0.5:7946"})
+		}
+		found := slices.DeleteFunc(findings(w.Reports), func(f Finding) bool { return f.ID != "port" })
+		if len(found) != 1 {
+			t.Fatalf("%s: %+v", name, found)
+		}
+		if _, got, _ := strings.Cut(found[0].Fault, "tried to connect to "); got != tt.want {
+			t.Errorf("%s: %q, want the evidence %q", name, found[0].Fault, tt.want)
+		}
+	}
+}
+
 func TestEvidenceIsOfThePathThatTheRemedyTests(t *testing.T) {
 	w := healthy(5)
 	w.switchOff(4)

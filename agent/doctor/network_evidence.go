@@ -8,12 +8,16 @@ import (
 	"strconv"
 
 	"muster/agent/control"
+	"muster/internal/blame"
 	"muster/internal/problem"
 )
 
 // withEvidence adds what the probes have observed to a finding about the network.
-func (f fleet) withEvidence(x Finding) Finding {
-	if slices.Contains([]string{"gone", "port", "cut-off", "agent"}, x.ID) {
+func (f fleet) withEvidence(c cause) Finding {
+	x := c.Finding
+	if len(c.closed) > 0 {
+		x.Fault += attemptOn(c.closed)
+	} else if slices.Contains([]string{"gone", "port", "cut-off", "agent"}, x.ID) {
 		x.Fault += f.attempt(x.Boards)
 	}
 	s := f.status
@@ -55,15 +59,35 @@ func failedAttempt(sources, targets []*board) string {
 				if at, _ := netip.ParseAddrPort(a.To); to != nil && to.Address != at.Addr().String() {
 					continue
 				}
-				if to != nil {
-					a.To = to.Name + " at " + a.To
-				}
-				if a.Route != "" {
-					a.To += " through " + a.Route
-				}
-				return fmt.Sprintf(". %s tried to connect to %s: %s", from.Name, a.To, a.Error)
+				return describeAttempt(from, to, a)
 			}
 		}
 	}
 	return ""
+}
+
+// attemptOn describes a failed connection on one of the links. The boards may have others, for example to a board that
+// is off, and those would point the owner to the wrong port.
+func attemptOn(links []link) string {
+	for _, l := range links {
+		if l.From.connectivity == nil || l.Kind == blame.GossipUDP || l.Kind == blame.LargePackets {
+			continue
+		}
+		for _, a := range l.From.connectivity.Failed {
+			if at, _ := netip.ParseAddrPort(a.To); at.Addr().String() == l.To.Address && int(at.Port()) == l.Port {
+				return describeAttempt(l.From, l.To, a)
+			}
+		}
+	}
+	return ""
+}
+
+func describeAttempt(from, to *board, a control.Attempt) string {
+	if to != nil {
+		a.To = to.Name + " at " + a.To
+	}
+	if a.Route != "" {
+		a.To += " through " + a.Route
+	}
+	return fmt.Sprintf(". %s tried to connect to %s: %s", from.Name, a.To, a.Error)
 }

@@ -166,7 +166,7 @@ func blockedPaths(f fleet, known causes) (all causes) {
 	})
 	byBoard := groups(walls, func(w fault) *board { return w.At })
 	for _, alike := range groups(byBoard, func(rules []fault) string { return blocks(rules, "") }) {
-		all = append(all, f.firewall(alike))
+		all = append(all, f.firewall(alike, telling))
 	}
 	// One link may be closed to several ports.
 	for _, same := range groups(between, func(c cause) string { return strings.Join(c.Boards, " ") }) {
@@ -174,6 +174,7 @@ func blockedPaths(f fleet, known causes) (all causes) {
 		for _, more := range same[1:] {
 			c.Fault, c.Remedy.Steps = c.Fault+". Also, "+more.Fault, c.Remedy.Steps.Union(more.Remedy.Steps)
 			c.out, c.hides, c.splits = append(c.out, more.out...), append(c.hides, more.hides...), c.splits || more.splits
+			c.closed = append(c.closed, more.closed...)
 		}
 		all = append(all, c)
 	}
@@ -196,7 +197,7 @@ func blocks(rules []fault, who string) string {
 	return strings.Join(parts, ", and ") + agree(parts, " does", " do") + " not get through"
 }
 
-func (f fleet) firewall(alike [][]fault) (c cause) {
+func (f fleet) firewall(alike [][]fault, links []link) (c cause) {
 	var boards []*board
 	for _, rules := range alike {
 		boards = append(boards, rules[0].At)
@@ -205,6 +206,15 @@ func (f fleet) firewall(alike [][]fault) (c cause) {
 	for _, r := range alike[0] {
 		remedy = remedy.Then(accept(boards, f.network(), r.Outgoing, r.Link))
 		f.hinders(&c, r.Kind, boards)
+		for _, l := range links {
+			end := l.To
+			if r.Outgoing {
+				end = l.From
+			}
+			if end == r.At && l.Kind == r.Kind && l.Result == blame.Blocked {
+				c.closed = append(c.closed, l)
+			}
+		}
 	}
 	c.Finding = FindingAt(names, problem.PortCheck.Found(blocks(alike[0], join(names))).Because(remedy))
 	return c
@@ -306,7 +316,7 @@ func (f fleet) disconnected(links []link) cause {
 	ends := f.ends(links)
 	p := problem.PortCheck.Found(join(namesOf(f.ends(links[:1]))) + " cannot reach each other" +
 		likewise(ends, "fail in the same way")).Because(problem.BoardsDisconnected.Remedy())
-	c := cause{Finding: FindingAt(namesOf(ends), p), hides: ends}
+	c := cause{Finding: FindingAt(namesOf(ends), p), hides: ends, closed: links}
 	for _, l := range links {
 		if l.From.Voter && l.To.Voter {
 			c.out, c.splits = append(c.out, l.From, l.To), true
@@ -325,6 +335,7 @@ func (f fleet) betweenBoards(links []link) (c cause) {
 	}
 	c.Finding = FindingAt(namesOf(ends), p)
 	c.Fault += likewise(ends, "fail in the same way")
+	c.closed = links
 	f.hinders(&c, l.Kind, ends)
 	return c
 }
