@@ -168,7 +168,7 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 			}
 		}
 		if seen.haveLog {
-			if err := offline.ShortenReplay(c.Dir, bound.Budget.Transfer, lg); err != nil {
+			if err := offline.ShortenReplay(c.Dir, bound.Budget.Replay, lg); err != nil {
 				lg.Warn("could not shorten the raft log replay, so etcd may use more memory while it starts. No "+
 					"action is needed if it starts", zap.Error(err))
 			}

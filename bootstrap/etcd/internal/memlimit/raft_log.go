@@ -97,7 +97,7 @@ func (b *LogBound) Run(s *etcdserver.EtcdServer, log embedded.RaftLog) {
 func trimLog(l embedded.RaftLog, s *etcdserver.EtcdServer, budget LogBudget) {
 	keep := budget.usual
 	if l.Transfers.Load() > 0 {
-		keep = budget.Transfer
+		keep = budget.transfer
 	}
 	status, _ := embedded.RaftStatus() // the fork guard ends a server that has none
 	snapshot, err := l.Storage.Snapshot()

@@ -32,13 +32,17 @@ func SizingFor(memory int64) Sizing {
 // LogBudget is how many bytes of applied entries the raft log may hold in memory.
 type LogBudget struct {
 	usual int64
-	// Transfer holds while the database is sent to a member, which then needs all entries written meanwhile.
-	Transfer int64
+	// transfer holds while the database is sent to a member, which then needs all entries written meanwhile. Behind a
+	// slow link it costs twice that, because the messages that wait for the member keep their entries in memory after
+	// the log has dropped them.
+	transfer int64
+	// Replay is how much of the stored log a start may read.
+	Replay int64
 }
 
 // LogBudgetFor returns the budget for a board with that many bytes of memory; 0 means unknown and counts as 1 GiB.
 // The usual budget has a ceiling because a slow follower, whose board may be smaller, holds as much as its leader.
 func LogBudgetFor(memory int64) LogBudget {
 	memory = cmp.Or(memory, 1<<30)
-	return LogBudget{usual: min(memory/16, 128<<20), Transfer: memory / 6}
+	return LogBudget{usual: min(memory/16, 128<<20), transfer: memory / 8, Replay: memory / 6}
 }
