@@ -63,7 +63,7 @@ func (w *Watch) planLoad(ctx context.Context, target monitor.Target, gone []stri
 	if err != nil {
 		return step, err
 	}
-	step = decision.PlanLoad(*w.judged.Load(), *keys, w.Verdict(), gone)
+	step = decision.PlanLoad(w.judgedFleet(), *keys, w.Verdict(), gone)
 	if startOver && step.StartOver != nil {
 		w.config.Log.Warn().Msg("letting the boards create a new PostgreSQL database for a dump, because none has the old one")
 		_, err = postgresql.Commit(ctx, client, keys, *step.StartOver) // the next plan shows whether that has worked

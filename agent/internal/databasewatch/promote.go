@@ -27,7 +27,7 @@ func (w *Watch) Promote(ctx context.Context, target monitor.Target, board string
 		if err != nil {
 			return decision.Choice{}, problem.DatabaseNeedsEtcd.Remedy().For(err)
 		}
-		choice, request, refusal := decision.Choose(*w.judged.Load(), *keys, board)
+		choice, request, refusal := decision.Choose(w.judgedFleet(), *keys, board)
 		if err := refusal.Err(); err != nil || check {
 			return choice, err
 		}

@@ -7,6 +7,7 @@ package databasewatch
 import (
 	"context"
 	"reflect"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -100,6 +101,20 @@ func (w *Watch) Verdict() decision.Verdict {
 		return decision.Verdict{}
 	}
 	return *w.verdict.Load()
+}
+
+// judgedFleet returns the fleet of the verdict, without the boards that have been forgotten since. A refusal tells the
+// owner to forget a board and repeat the command, and that can be quicker than the next step.
+func (w *Watch) judgedFleet() decision.Fleet {
+	fleet := *w.judged.Load()
+	now, known := w.config.Look()
+	if !known {
+		return fleet
+	}
+	fleet.Boards = slices.DeleteFunc(slices.Clone(fleet.Boards), func(b decision.Board) bool {
+		return !b.Online && !slices.ContainsFunc(now.Fleet.Boards, func(listed decision.Board) bool { return listed.ID == b.ID })
+	})
+	return fleet
 }
 
 // Dumps are the facts that the backups of PostgreSQL depend on.

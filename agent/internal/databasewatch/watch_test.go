@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/agent/postgresql/decision"
+	"muster/internal/problem"
 )
 
 func fleetWithPeer(online bool) decision.Fleet {
@@ -31,6 +32,29 @@ func TestAnOldReportDoesNotCount(t *testing.T) {
 		mustHave("while the board is offline", false, true)
 		mustHave("when it returns", true, false)
 	})
+}
+
+func TestAForgottenBoardHoldsUpNoLoad(t *testing.T) {
+	listed, known := fleetWithPeer(false), true
+	w := New(Config{Look: func() (Surroundings, bool) { return Surroundings{Fleet: listed}, known }})
+	judged := fleetWithPeer(false)
+	judged.Informed = true
+	judged.Boards[0].Report = &decision.Report{Empty: true}
+	w.judged.Store(&judged)
+	plan := func() decision.LoadStep {
+		return decision.PlanLoad(w.judgedFleet(), decision.Keys{}, decision.Verdict{}, nil)
+	}
+	if step := plan(); step.Refusal.Remedy.Cause != problem.RowsOffline.Code {
+		t.Errorf("while the offline board is listed, the plan is %+v", step)
+	}
+	listed.Boards = listed.Boards[:1]
+	if step := plan(); !step.Creates {
+		t.Errorf("just after the board was forgotten, the plan is %+v", step)
+	}
+	known = false
+	if step := plan(); step.Refusal.Remedy.Cause != problem.RowsOffline.Code {
+		t.Errorf("while the list of boards is unknown, the plan is %+v", step)
+	}
 }
 
 func TestAReportIsSentWhenItIsMissed(t *testing.T) {
