@@ -3,7 +3,6 @@ package network
 import (
 	"fmt"
 	"net"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -123,23 +122,9 @@ func TestBlocked_OwnCable(t *testing.T) {
 	f.AwaitDoctor("the same", unplugged, "no link on eth0")
 	b.Plug()
 	f.Await("it is back", f.Boards(), outside.Settled(3, 1), outside.SeesAlive(4), outside.MayFail(1))
-	f.Throughout("no path counts as blocked", 20*time.Second, others, losesNoMarginToAPath,
+	f.Throughout("no path counts as blocked", 20*time.Second, others, outside.MayFail(1),
 		diagnosis.Lacks("port/between-voters"))
 }
-
-// losesNoMarginToAPath is outside.MayFail(1), except for a status that has found a voter slow to answer, as happens on
-// a busy machine. A blocked path lowers the margin while no voter is down, or makes a voter's standing "wrong".
-var losesNoMarginToAPath = outside.Each(func(s outside.Status) error {
-	for _, b := range s.Boards {
-		if b.Standing == "busy" && slices.Contains(s.Margin.Down, b.Name) {
-			return nil
-		}
-	}
-	if got := s.Margin.MayFail; got == nil || *got != 1 || len(s.Margin.Down) > 0 {
-		return fmt.Errorf("want a margin of 1, it says %q, down %q: %v", s.Margin.Text, s.Margin.Down, s)
-	}
-	return nil
-})
 
 // TestBlocked_IsolatingWiFi has both followers on a Wi-Fi that passes nothing between its clients. The leader and the
 // standby are wired, and reach every board.

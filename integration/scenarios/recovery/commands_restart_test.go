@@ -29,14 +29,7 @@ func TestCommands_WhileVotersRestart(t *testing.T) {
 		callers.Go(func() {
 			for n := 0; !ended.Load(); n++ {
 				command := commands[n%len(commands)]
-				began := time.Now()
-				out, why, code := h.Caller.Run(t.Context(), strings.Fields(command)...)
-				// A revocation waits 10 s for a board. On a busy machine a restart can take longer, and then the hint
-				// says to run the command again.
-				if code == 1 && strings.Contains(why, "have not confirmed") && time.Since(began) >= 10*time.Second {
-					out, why, code = h.Caller.Run(t.Context(), strings.Fields(command)...)
-				}
-				if code != 0 {
+				if out, why, code := h.Caller.Run(t.Context(), strings.Fields(command)...); code != 0 {
 					t.Errorf("%s: exit %d: %s%s", command, code, out, why)
 					return
 				}
