@@ -27,12 +27,12 @@ func Long(t testing.TB) {
 	}
 }
 
-// Extended leaves a scenario to `make extended`, because the release check has no time for it. Whoever asks for it by
+// Extended leaves a scenario to `make search`, because the release check has no time for it. Whoever asks for it by
 // name can run it like a long one.
 func Extended(t testing.TB) {
 	t.Helper()
 	if !IsLong() {
-		t.Skipf("only the extended suite runs it; %s=1 turns it on", LongEnv)
+		t.Skipf("only the extended suites run it; %s=1 turns it on", LongEnv)
 	}
 }
 
