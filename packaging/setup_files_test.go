@@ -73,13 +73,13 @@ func TestSetupRetiresTheScriptsOfEveryRelease(t *testing.T) {
 	}
 }
 
-func TestSetupGoesToAndFromTheLastRelease(t *testing.T) {
+func TestSetupGoesToAndFromTheOldestRelease(t *testing.T) {
 	fresh, b := newSetupBoard(t), newSetupBoard(t)
 	fresh.update("")
-	b.update(testbuild.LastRelease)
+	b.update(testbuild.OldestRelease)
 	released := b.files()
 	write(t, b.root+"/state/locked-out", "x", 0o600)
-	for _, step := range []struct{ commit, want string }{{"", fresh.files()}, {testbuild.LastRelease, released}, {"", fresh.files()}} {
+	for _, step := range []struct{ commit, want string }{{"", fresh.files()}, {testbuild.OldestRelease, released}, {"", fresh.files()}} {
 		if edited := b.update(step.commit); edited != "" || b.files() != step.want {
 			t.Fatalf("with %q, %q count as edited, and the board has:\n%s\nwant:\n%s", step.commit, edited, b.files(), step.want)
 		}
@@ -95,7 +95,7 @@ func TestSetupKeepsTheOwnersEdits(t *testing.T) {
 		script = "/usr/local/sbin/muster-postgresql"
 	)
 	b := newSetupBoard(t)
-	b.update(testbuild.LastRelease)
+	b.update(testbuild.OldestRelease)
 	for _, path := range []string{script, units + "muster-dump.timer", units + "patroni.service.d/muster.conf"} {
 		write(t, b.root+path, read(t, b.root+path)+"# mine\n", 0o644)
 	}

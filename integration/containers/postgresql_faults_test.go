@@ -22,7 +22,7 @@ import (
 )
 
 // TestPostgreSQLFaults takes one fleet through faults that the database must outlive. Each step fails with
-// -postgresql-released, and -postgresql-steps selects some.
+// -postgresql-oldest, and -postgresql-steps selects some.
 func TestPostgreSQLFaults(t *testing.T) {
 	testtier.Extended(t)
 	s := newSite(t, 4, firstVersion)
@@ -314,15 +314,16 @@ func (s *site) loseAllCards() {
 	}
 }
 
-// TestPostgreSQL_FromTheVersionBefore upgrades a fleet of the last release and rolls it back, while a client writes.
-func TestPostgreSQL_FromTheVersionBefore(t *testing.T) {
+// TestPostgreSQL_FromTheOldestRelease upgrades a fleet of 0.6.0, whose setup consists of scripts, and rolls it back,
+// while a client writes.
+func TestPostgreSQL_FromTheOldestRelease(t *testing.T) {
 	testtier.Long(t)
 	const (
 		server = "SELECT inet_server_addr(), pg_postmaster_start_time(), timeline_id FROM pg_control_checkpoint()"
 		api    = "agent etcdctl get --print-value-only /cards/postgresql/api"
 		script = "/usr/local/sbin/muster-dump"
 	)
-	s := newSite(t, 4, releasedVersion)
+	s := newSite(t, 4, oldestVersion)
 	edited := s.in[0]
 	must(t, edited, "sh", "-c", "echo '# mine' >>"+script)
 	before, oldPassword := s.types(s.db.command(server)), s.types(api)
@@ -354,7 +355,7 @@ func TestPostgreSQL_FromTheVersionBefore(t *testing.T) {
 		})
 	s.measureIdle("muster-postgresql")
 
-	s.upgrade(releasedVersion)
+	s.upgrade(oldestVersion)
 	for _, b := range s.in {
 		awaitShell(t, b, "systemctl is-active muster-addresses muster-replica muster-dump.timer && pgrep -f 'python3.*muster-postgresql run'")
 	}

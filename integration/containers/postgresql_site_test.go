@@ -16,7 +16,7 @@ import (
 	"muster/integration/outside"
 )
 
-var siteReleased = flag.Bool("postgresql-released", false, "the boards of the PostgreSQL tests run the last release")
+var siteOldest = flag.Bool("postgresql-oldest", false, "the boards of the PostgreSQL tests run the oldest release that may run")
 
 // site is a fleet with PostgreSQL on cards that lose what was not synced, its owner, and a client that keeps writing.
 type site struct {
@@ -50,8 +50,8 @@ func siteSystem(t *testing.T) debian {
 
 // newSite sets up n boards, by default with Debian 13. The laptop has early.db, a snapshot from before that setup.
 func newSite(t *testing.T, n int, version string) *site {
-	if *siteReleased {
-		version = releasedVersion
+	if *siteOldest {
+		version = oldestVersion
 	}
 	s := &site{cardOwner: newCardOwnerOn(t, n, siteSystem(t)), away: map[*Board]bool{}, version: version,
 		healLimit: 10 * time.Minute, wellLimit: 2 * time.Minute}
@@ -230,7 +230,7 @@ func (s *site) agrees(status outside.Status) error {
 	if !status.Quorum() || status.Margin.MayFail == nil || len(status.Margin.Down) > 0 || len(status.Members) < min(len(s.in), 3) {
 		return fmt.Errorf("etcd is not whole: %v", status)
 	}
-	if s.version == releasedVersion {
+	if s.version == oldestVersion {
 		return nil
 	}
 	// Only Patroni and the boards write to this fleet's etcd, and such a warning would hide every "All is well".

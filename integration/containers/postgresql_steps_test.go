@@ -118,7 +118,7 @@ func (s *site) fillCards(insists bool) {
 	}
 	s.load(4 * megabytes)
 	s.loading.Wait()
-	if s.version != releasedVersion {
+	if s.version != oldestVersion {
 		outside.Eventually(s.t, "writes are refused, and the status says so", takeOver, func(context.Context) error {
 			status, _, _ := s.look()
 			refusal := s.writer.works()
@@ -144,7 +144,7 @@ func (s *site) remove(b *Board, command string) (said string) {
 		command, s.name(b)))
 	s.in = slices.DeleteFunc(s.in, func(other *Board) bool { return other == b })
 	s.mustBeWhole(command)
-	if strings.Contains(command, "leave") && s.version != releasedVersion {
+	if strings.Contains(command, "leave") && s.version != oldestVersion {
 		awaitShell(s.t, b, "! pgrep --exact postgres")
 	}
 	s.in = append(s.in, b)

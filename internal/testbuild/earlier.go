@@ -12,8 +12,8 @@ import (
 
 const (
 	// LastRelease is the commit of the newest numbered release, and LastVersion its number.
-	LastRelease = "4e58479"
-	LastVersion = "0.6.0"
+	LastRelease = "d447142"
+	LastVersion = "0.7.0"
 
 	// OldestRelease is the commit of the oldest release that may run in one fleet with today's agent, and OldestVersion
 	// its number. Tests of mixed fleets name it, so that they still cover it after a new release.

@@ -70,9 +70,9 @@ func TestUpgrade_TurnsAccessControlOn(t *testing.T) {
 }
 
 // 0.6.0 did not record its migration, and ignored `etcdctl auth enable`. Its boards still run beside the upgraded one.
-func TestUpgrade_GrantsNothingInAClusterOfTheLastRelease(t *testing.T) {
+func TestUpgrade_GrantsNothingInAClusterOfTheOldestRelease(t *testing.T) {
 	testtier.Long(t)
-	f, upgrade, _ := fleet.NewBetween(t, testbuild.Release(t, "4e58479", "0.6.0"), 3)
+	f, upgrade, _ := fleet.NewBetween(t, testbuild.Oldest(t), 3)
 	f.Join(f.NewProfile("--cluster", "lab", "--boards", "3"), f.Boards()...)
 	c := f.AwaitRoles("founded by 0.6.0", f.Boards(), outside.Settled(3, 0))
 	old, b := c.Leader, c.Followers[0]
