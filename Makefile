@@ -167,7 +167,7 @@ scenarios: ## the scenarios on boards and the package's tests; RUN=SeatReplace f
 # The further stages of a release's check
 
 upgrade: ## fleets of the last release, upgraded while a client writes, rolled back, and mixed with today's; 0.5.0, refused while it runs and upgraded while it is stopped (root)
-	@MUSTER_LONG=1 $(QUEUE) 'FromTheVersionBefore|TurnsAccessControlOn|TheOldestRelease|OfTheLastRelease|MixedVersions|TooOld_' $(SCENARIOS)
+	@MUSTER_LONG=1 $(QUEUE) 'FromTheVersionBefore|TurnsAccessControlOn|FromTheOldestRelease|OfTheOldestRelease|OfTheLastRelease|MixedVersions|TooOld_' $(SCENARIOS)
 
 speed: ## the limits on gaps and speed, one scenario at a time; needs an idle machine (root)
 	@MUSTER_LONG=1 MUSTER_SPEED=1 $(QUEUE) '$(RUN)' $(SCENARIOS) discovery

@@ -92,20 +92,20 @@ func TestCardsDayOne(t *testing.T) {
 	l.withCard(added, "agent card --yes", "Muster "+secondVersion+" for")
 }
 
-// TestCardsWithTheLastRelease gives today's hook and profile to a board of a fleet that has not been upgraded yet,
+// TestCardsWithTheOldestRelease gives today's hook and profile to a board of a fleet that has not been upgraded yet,
 // and changes that fleet's settings from today's laptop.
-func TestCardsWithTheLastRelease(t *testing.T) {
+func TestCardsWithTheOldestRelease(t *testing.T) {
 	testtier.Extended(t)
 	l, all := newReaderLaptop(t, 2)
-	l.CopyFile(laptopHome+"/old.deb", debPath(t, releasedVersion), 0o644)
+	l.CopyFile(laptopHome+"/old.deb", debPath(t, oldestVersion), 0o644)
 	l.types("agent init --boards 1 --no-passphrase; echo 'rollout: {healthy_for: 2s}' >>" + laptopsProfile)
 	profile, err := l.ReadFile(laptopsProfile)
 	l.must(err)
 	for i, command := range []string{"agent card --yes --package old.deb", "agent card --yes"} {
 		flashWithImager(all[i])
-		l.withCard(all[i], command, "Muster "+releasedVersion+" for")
+		l.withCard(all[i], command, "Muster "+oldestVersion+" for")
 		bootPi(t, all[i])
-		l.awaitFleet(i+1, releasedVersion)
+		l.awaitFleet(i+1, oldestVersion)
 		awaitPrinted(t, all[i], "systemctl is-active muster-card-report", "^inactive")
 		mustHaveFailed(t, all[i])
 		must(t, all[i], "test", "!", "-e", cardLog)
